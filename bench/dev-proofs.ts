@@ -35,7 +35,7 @@ const [mode, given] = positionals;
 if (given === undefined) throw new Error("name a mode, copy or round, and a node with the real prover");
 const real = resolve(given);
 using folder = temporaryFolder("nomos-run-bench-");
-// An empty cache makes the first use pay for the copy and its check.
+// Start with an empty cache, so that the first use includes making and verifying the patched executable.
 const env = { ...process.env, XDG_CACHE_HOME: folder.path };
 
 const median = (list: readonly number[]) => list.toSorted((a, b) => a - b)[Math.floor(list.length / 2)] ?? Number.NaN;
@@ -49,7 +49,7 @@ function timed(command: string, args: readonly string[]): { seconds: number; std
   return { seconds: (performance.now() - began) / 1_000, stdout };
 }
 
-/** Makes one copy. It has a process of its own, because the peak of a process's memory never falls. */
+/** Makes one patched copy of the node. This runs in its own process, because a process's peak memory never falls. */
 async function copyOnce(): Promise<void> {
   const [began, before] = [performance.now(), process.memoryUsage.rss()];
   await writeTestCopy(real, join(folder.path, "copy"));
@@ -94,7 +94,7 @@ async function firstRound(kind: string, flags: readonly string[]): Promise<numbe
   console.log(
     `${kind}: the first round ${result}, after ${((began - started) / 1_000).toFixed(0)} s of checks; ${cwd}`,
   );
-  // The evidence of known bugs would fill the disk.
+  // Delete the run folders, because the logs of runs with known bugs would fill the disk.
   rmSync(join(cwd, ".nomos-run"), { recursive: true, force: true });
   return seconds;
 }

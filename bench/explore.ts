@@ -16,7 +16,10 @@ import { childSeconds } from "../test/support/search.ts";
 
 const EXECUTABLE = resolve(import.meta.dirname, "../dist/nomos-run");
 const CHAOS = resolve(import.meta.dirname, "../scenarios/chaos.scenario.ts");
-/** These bounds give a trial the same network and load as an ordinary run, and about as many restarts. */
+/**
+ * The search's bounds, which give each generated run the same network and load as an ordinary run, and about as many
+ * restarts.
+ */
 const BOUNDS = { nodes: 5, layouts: ["star"], stakes: 1_000, load: 1, faults: ["restart"], faultCount: [4, 5] };
 
 const { values } = parseArgs({

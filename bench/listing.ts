@@ -51,7 +51,7 @@ try {
     execFileSync(EXECUTABLE, ["run", ...args, "--list"], { cwd, env: { XDG_CACHE_HOME: join(cwd, ".nomos") } });
     return Math.round(performance.now() - begun);
   };
-  // The first start fills the compiler's cache.
+  // Discard the first run, which only fills the compiler's cache.
   timeOf(commands.loadMs);
   const rounds = upTo(values.runs).map(() => Object.values(commands).map(timeOf));
   const median = (i: number) => rounds.map((times) => times[i] ?? 0).sort((a, b) => a - b)[rounds.length >> 1];

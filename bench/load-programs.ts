@@ -53,8 +53,8 @@ const IN_FLIGHT = 64;
 /** Number of wallets that the generator uses when there is no fixed rate. */
 const ROWS = 1_000;
 /**
- * Number of transfers signed ahead that a sender may use. The worker signs twice as many, because it wakes when half
- * are used. The sender is warm by then.
+ * The number of presigned transfers that a sender may use. The worker signs twice as many, because it wakes up when
+ * half are used, and it must stay asleep during the measurement.
  */
 const STOCK = WARM_UP;
 const never = new AbortController().signal;

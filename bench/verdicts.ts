@@ -83,7 +83,7 @@ function comparePairs(file: string): void {
   const read = v.safeParse(v.pipe(v.array(PairSchema), v.nonEmpty()), JSON.parse(readFileSync(file, "utf8")));
   if (!read.success) throw new Error(`${file} is no list of pairs:\n${v.summarize(read.issues)}`);
   const placed = (path: string) => resolve(dirname(file), path);
-  // A misspelt path should show now, and not after hours.
+  // Check the paths now, so that a typo doesn't show up only after hours.
   for (const pair of read.output) for (const path of [pair.old, pair.new]) accessSync(placed(path), constants.X_OK);
   const row = (...cells: unknown[]) =>
     console.log(`| ${cells.map((cell) => String(cell).replaceAll("|", "\\|")).join(" | ")} |`);

@@ -9,7 +9,7 @@ import { type Entry, GLOSSARY } from "../lib/cli/manual/glossary.ts";
 
 function sectionOf({ name, summary, paragraphs }: Entry): string {
   const text = [`\`${name}\`: ${summary}`, ...paragraphs].join("\n\n");
-  // Outside code, VitePress would read this character as the start of a tag.
+  // Escape `<` outside code, because VitePress would read it as the start of a tag.
   return `## ${name}\n\n${text.replaceAll(/`[^`]*`|</g, (found) => (found === "<" ? "&lt;" : found))}\n`;
 }
 

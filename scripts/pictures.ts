@@ -50,7 +50,7 @@ const STYLES: Readonly<Record<string, string>> = {
 };
 
 function terminalHtml(output: string): string {
-  // The lines of the progress begin with their time.
+  // The verdict starts after the last progress line. Progress lines begin with a time.
   const lines = output.trimEnd().split(/\r?\n/);
   const verdict = lines.slice(lines.findLastIndex((line) => /^\S*\[ *[\d.]+s\]/.test(line)) + 1).join("\n");
   const [plain = "", ...styled] = verdict.replaceAll("&", "&amp;").replaceAll("<", "&lt;").split("\x1b[");

@@ -17,11 +17,14 @@ import { killTests, runTestFiles } from "./lib/run-test-files.ts";
 import { isMostlyIdle, workWhileIdle } from "./lib/spare-workers.ts";
 import { FOLDERS, runsPlainly, type TestFile, testFile } from "./lib/test-folders.ts";
 
-/** More repeats than this may hide a bug that only looks like a problem of the host machine. */
+/**
+ * The limit on runs that are repeated because of trouble on the machine. More repeats may hide a bug that only looks
+ * like such trouble.
+ */
 const MAX_REPEATS = 5;
 const RESULTS = resolve("test-results");
 const REPEATS = join(RESULTS, "repeats.txt");
-/** Shows when each lane ran and how busy the processors were, which tells where the schedule loses time. */
+/** Shows when each queue of tests ran and how busy the processors were, which reveals where the schedule loses time. */
 const LANES = join(RESULTS, "lanes.txt");
 
 const HELP = `scripts/test: runs the static checks, and the tests that need only this machine's processes. Series and fuzzers
@@ -131,7 +134,7 @@ async function check(name: string, command: string, args: readonly string[]): Pr
 }
 
 async function staticChecks(): Promise<void> {
-  // Each further checker repeats much of the first one's work, and the other checks need the processors too.
+  // Use few type-checker threads: each repeats much of the first one's work, and the other checks need processors too.
   const checkers = String(Math.min(4, Math.ceil(availableParallelism() / 4)));
   const types = (name: string, project: string) =>
     check(name, "node_modules/.bin/tsc", ["-p", project, "--checkers", checkers]);
@@ -147,7 +150,9 @@ async function staticChecks(): Promise<void> {
 
 /** The time limit of each process. It allows for pausing and repeating runs that were starved of CPU. */
 const LIMIT_MS = values.thorough ? 3_600_000 : 900_000;
-/** A process with low priority may get only a tenth of a processor while other tests are busy. */
+/**
+ * A longer time limit for low-priority processes, which may get only a tenth of a processor while other tests are busy.
+ */
 const LOW_PRIORITY_LIMIT_MS = 2 * LIMIT_MS;
 
 async function runPhases(phases: readonly Phase[]): Promise<void> {
@@ -257,12 +262,12 @@ async function allTests(files: readonly TestFile[], checking: Promise<void>): Pr
   const { inCluster, paced, longSlots, computed, fillers, waiting, busy } = phasesOf(files, processors, runsAll);
   const [computedQueue, fillerQueue] = [computed.values(), fillers.values()];
   const filling: Promise<void>[] = [];
-  /** Resolves when these workers find no `computed` group left. They then go on with the fillers. */
+  /** Resolves when these workers have run all CPU-bound groups. They then continue with the tests in virtual time. */
   const compute = async (workers: number) => {
     await runGroups(computedQueue, workers, true);
     filling.push(runGroups(fillerQueue, workers, true));
   };
-  // One processor stays free for the runs with short slots, and joins in when they are over.
+  // Keep one processor free for the real-time tests with short slots. It joins the other workers when those are over.
   let computing: Promise<void> | undefined;
   if (inCluster) {
     await withCluster(async () => {
@@ -292,7 +297,7 @@ function writeDurations(): void {
   writeFileSync(join(RESULTS, "durations.txt"), lines.join(""));
 }
 
-// Every test file is a process that compiles the same sources.
+// Enable Node's compile cache, because every test file is a process that compiles the same sources.
 process.env.NODE_COMPILE_CACHE ??= resolve("node_modules/.cache/compile");
 const runsAll = values.all || values.thorough || required.length > 0 || values.only !== undefined;
 const runsMarked = values.thorough || values.only !== undefined;

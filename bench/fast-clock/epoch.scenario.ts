@@ -1,6 +1,6 @@
 import { scenario } from "nomos-run";
 
-// An epoch lasts ten hours. The run goes on for an hour after the drive, until its last block is final.
+// An epoch lasts ten hours. The run continues for an hour after its duration, until its last block is final.
 export default scenario("epoch")
   .topologyWith((t) => t.networkFull().validators(3))
   .chainWith({ publicNetwork: true })

@@ -1,6 +1,6 @@
 /**
- * Plays an API server with any number of supervisors behind it. All their nodes get a new block at the start of each
- * slot, and each supervisor sees it at its next poll. Writes a kubeconfig into the current folder.
+ * Simulates a Kubernetes API server with any number of pod supervisors behind it. All their nodes get a new block at
+ * the start of each slot, and each supervisor sees it at its next poll. Writes a kubeconfig into the current folder.
  */
 
 import { execFileSync } from "node:child_process";

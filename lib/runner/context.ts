@@ -173,7 +173,7 @@ function customEvents(component: string, events: EventSink): EventSink {
  */
 function readBack(data: unknown): unknown {
   const text = JSON.stringify({ data }, function (this: Readonly<Record<string, unknown>>, key, value: unknown) {
-    const given = this[key]; // For a Date, `value` has already been converted to a string.
+    const given = this[key]; // For a Date, `value` is already a string.
     const isAbsent = given === undefined && !Array.isArray(this);
     if (isAbsent || isJson(given)) return value;
     throw new TypeError(`${key} is ${shown(given)}, which JSON can't represent`);

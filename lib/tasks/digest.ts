@@ -21,13 +21,16 @@ export class TreeReader {
     this.#signal = signal;
   }
 
-  /** Counts a small piece of work. @throws the signal's reason */
+  /**
+   * Counts a small piece of work, and regularly yields to the event loop.
+   * @throws the signal's reason
+   */
   async step(): Promise<void> {
     if (++this.#steps % STEPS_PER_TURN === 0) await nextTurn();
     this.#signal.throwIfAborted();
   }
 
-  /** Passes on a file's content. Each chunk overwrites the one before it. */
+  /** Passes a file's content on in chunks. The chunks share one buffer, so each overwrites the one before it. */
   async read(path: string, take: (chunk: Buffer) => unknown): Promise<void> {
     const file = openSync(path, "r");
     try {

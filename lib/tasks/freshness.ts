@@ -18,7 +18,7 @@ export interface Freshness {
   readonly fresh: boolean;
   /** The reason for running or skipping the task. */
   readonly why: string;
-  /** The same reason for a task that has run, if that needs another tense. */
+  /** The reason in the past tense, for a task that has already run. Absent if the wording is the same. */
   readonly whyItRan?: string;
   readonly inputs: Fingerprint;
   /** Records of the builds that produced the existing outputs. */
@@ -28,7 +28,7 @@ export interface Freshness {
 interface Fingerprint {
   /** Digest of everything that affects the result. */
   readonly digest: string;
-  /** The paths that `inputs` gave. */
+  /** The paths that the task's `inputs` option lists. */
   readonly listed: readonly string[];
   readonly files: InputFiles;
 }
@@ -44,7 +44,7 @@ async function fingerprint(prepared: PreparedTask, { env, signal }: TaskRunner):
     const project = physicalFile(given.folder);
     contents.push(isInside(path, project) ? relative(project, path) : path);
     const content = await contentDigest(path, signal).catch((error: unknown) => {
-      // Some systems let users run sudo, but not read it.
+      // Tolerate an unreadable tool: some systems let users run sudo, but not read its file.
       if (systemCode(error) === "EACCES") return null;
       throw error;
     });
@@ -145,7 +145,10 @@ export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): P
   return { fresh: true, why: "its outputs are up to date", inputs, makings };
 }
 
-/** Returns the options that affect the outputs. A declared secret doesn't, but an option named `token` may be a currency. */
+/**
+ * Returns the options that affect a task's outputs. Options that are declared secret don't. One that only looks secret
+ * does, because `token` may mean a currency.
+ */
 export function countedOptions({ task, given, code }: PreparedTask): Readonly<Record<string, string>> {
   const counted: Record<string, string> = {};
   for (const [name, value] of Object.entries(given.options)) {

@@ -22,11 +22,13 @@ const LEADS_NOWHERE = ["ENOENT", "ENOTDIR", "ELOOP"];
 const PERMISSIONS = 0o777;
 
 export interface InputFiles {
-  /** The digest of their paths, contents, permissions and link targets. */
+  /** The digest of the input files' paths, contents, permissions and link targets. */
   readonly digest: string;
-  /** A value for each path that every write changes, even one that is undone later. */
+  /** A stamp for each path that changes with every write, even if the write is undone later. */
   readonly stamps: ReadonlyMap<string, string>;
-  /** The generated folders that don't count, each with a value that changes when it is created anew. */
+  /**
+   * The generated folders that aren't counted as inputs, each with a stamp that changes when the folder is recreated.
+   */
   readonly leftOut: ReadonlyMap<string, string>;
   /** The hidden folders that the outputs of other tasks link to. Each build has a different folder. */
   readonly versions: ReadonlySet<string>;
@@ -53,7 +55,7 @@ export async function readInputFiles(
 
 /** Returns a path that was written to between two readings, if there is one. */
 export function touchedBetween(before: InputFiles, after: InputFiles): string | undefined {
-  // A build that creates its folder `target` writes to the folder around it.
+  // Ignore the change to a parent folder when a build creates a generated folder such as `target` in it.
   const created = [...after.leftOut].filter(([path, birth]) => before.leftOut.get(path) !== birth);
   const excused = new Set(created.map(([path]) => dirname(path)));
   return [...before.stamps.keys(), ...after.stamps.keys()].findLast(
@@ -82,7 +84,7 @@ class InputWalk {
 
   async addListed(path: string, name: string): Promise<void> {
     const parent = this.#listedParent(dirname(path));
-    // A pattern may match the hidden files of a task.
+    // Skip the tasks' own records and locks, which an input pattern may match.
     if (isBookkeeping(path, name)) return;
     if (parent !== null && attempt(() => statSync(path), LEADS_NOWHERE))
       return await this.#add(join(parent, basename(path)), name, false);
@@ -91,7 +93,7 @@ class InputWalk {
     });
   }
 
-  /** Resolves a folder on the way to a listed input, and stamps the links on that way. */
+  /** Resolves a parent folder of a listed input, and records the stamps of the symlinks in its path. */
   #listedParent(path: string): string | null {
     return getOrMake(this.#parents, path, () => {
       const real = realPath(path);
@@ -105,7 +107,10 @@ class InputWalk {
     });
   }
 
-  /** @param isMade true within the output of another task, where generated folders count too */
+  /**
+   * Adds a file or folder to the inputs.
+   * @param isMade true within the output of another task, where generated folders count too
+   */
   async #add(path: string, name: string, isMade: boolean): Promise<void> {
     if (this.#isOwnOutput(path)) return;
     await this.#reader.step();
@@ -119,7 +124,7 @@ class InputWalk {
 
   async #addLink(path: string, name: string, isMade: boolean): Promise<void> {
     const target = readlinkSync(path);
-    // Each build of an output folder has another hidden name, even if its content is the same.
+    // Don't hash the link target of another task's output: it changes with each build, even if the content doesn't.
     const isOutput = isVersionOf(path, target);
     if (!isOutput) this.hash.update(`link\0${name}\0${target}\0`);
     const real = realPath(path);
@@ -136,7 +141,7 @@ class InputWalk {
     for (const inner of readdirSync(path).sort()) {
       const below = join(path, inner);
       if (isBookkeeping(below, inner) || isCurrentVersion(below) || this.#isOwnOutput(below)) continue;
-      // The packages of a listed package are a part of it.
+      // If an input is itself inside `node_modules`, its own `node_modules` counts as part of it.
       const counts = isMade || (inner === "node_modules" && name.split("/").includes(inner));
       if (!counts && GENERATED.get(inner)?.some((proof) => existsSync(join(below, proof))) && existsSync(`${below}/`)) {
         const { ino, birthtimeMs } = lstatSync(below);
@@ -154,7 +159,7 @@ function realPath(path: string): string | null {
   return attempt(() => realpathSync.native(path), LEADS_NOWHERE);
 }
 
-/** Programs can set a file's time of modification back, but not its time of change. */
+/** Returns a stamp that changes with every write. It uses ctime, because programs can set mtime back. */
 function stampOf({ ino, ctimeMs }: Stats): string {
   return `${ino} ${ctimeMs}`;
 }

@@ -11,7 +11,7 @@ import type { PreparedTask } from "./prepare.ts";
 
 /** After each new listing, the watch rests this many times as long as the listing took. */
 const REST_FACTOR = 20;
-/** A new folder has no watch, so the inputs are listed this often once anything has been added. */
+/** A new folder isn't watched, so once anything has been added, the inputs are listed again at this interval. */
 const POLL_MS = 200;
 
 /**
@@ -36,14 +36,14 @@ export async function watchInputs(
       if (name && folders.has(join(folder, name))) moved ??= join(folder, name);
       news.resolve();
     };
-    // The system limits the number of watches. The comparison after the task doesn't need them.
+    // Ignore a failure, because the system limits the number of watches. The inputs are still compared after the task.
     attempt(() => watch(folder, { signal: until }, onEvent).on("error", () => undefined));
   }
   await news.promise;
   while (moved === null && !until.aborted) {
     news = Promise.withResolvers();
     const began = clock.now();
-    // After zx's `cd`, a pattern would match other files.
+    // Don't list the inputs while zx's `cd` has changed the directory, because a pattern would then match other files.
     const further = attempt(() => process.cwd()) === cwd ? furtherInput(prepared, known) : undefined;
     if (further !== undefined) return further;
     await pause(clock, REST_FACTOR * (clock.now() - began), until);
@@ -62,7 +62,8 @@ function furtherInput({ inputs, given }: PreparedTask, known: ReadonlySet<string
   try {
     return inputs().files.find((file) => !known.has(file) && !isBookkeeping(file, relative(given.folder, file)));
   } catch {
-    // A folder may vanish while it is listed. The comparison after the task reports an error that lasts.
+    // Ignore errors, because a folder may vanish while it is listed. The comparison after the task reports lasting
+    // ones.
     return undefined;
   }
 }

@@ -9,7 +9,10 @@ import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { identify, lookAt } from "../host/processes/processes.ts";
 
 const POLL_MS = 200;
-/** The locks that this process holds. Its runs share one process mark, but must also wait for each other. */
+/**
+ * The locks that this process holds. Its runs share one pid, so the lock files alone wouldn't make them wait for each
+ * other.
+ */
 const held = new Set<string>();
 
 /** Returns `pid-start`, which identifies this process in locks and in the names of unfinished outputs. */
@@ -18,7 +21,7 @@ export function ownMark(): string {
   return `${pid}-${startTicks}`;
 }
 
-/** Returns true if the process with this mark is running on this machine. */
+/** Returns true if the process with this `pid-start` identifier is running on this machine. */
 export function markLives(mark: string): boolean {
   const [pid = 0, startTicks = 0] = mark.split("-").map(Number);
   return lookAt({ pid, startTicks }) !== null;

@@ -70,13 +70,16 @@ export async function stage(task: string, outputs: Outputs): Promise<Staging> {
   return { out: Object.fromEntries(out), scratch: join([...parts.values()][0] as string, "scratch"), remove };
 }
 
-/** What new outputs were made from. */
+/** The inputs from which a task's new outputs were made. */
 export interface Origin {
   /** The digest of the inputs. */
   readonly inputs: string;
-  /** The paths that can change without changing that digest, each with the strings by which outputs may mention it. */
+  /**
+   * The paths that can change without changing the inputs' digest, each with the strings by which outputs may mention
+   * it.
+   */
   readonly places: ReadonlyMap<string, readonly string[]>;
-  /** The builds of the outputs that these replace. */
+  /** The records of the builds whose outputs are being replaced. */
   readonly makings: readonly Build[];
 }
 
@@ -145,7 +148,7 @@ export function isCurrentVersion(path: string): boolean {
 export function isBookkeeping(path: string, name: string): boolean {
   const kind = TASK_FILE.exec(basename(path))?.[1];
   if (kind === undefined) return IN_PART.test(name);
-  // A lock is a link that leads nowhere.
+  // Recognise a task's lock by its form: it is a symlink whose target doesn't exist.
   if (kind === "lock") return !existsSync(path);
   return v.is(record, jsonOrNull(attempt(() => readFileSync(path, "utf8")) ?? ""));
 }
@@ -155,7 +158,7 @@ export async function isRealFolder(path: string): Promise<boolean> {
   return (await ifExists(lstat(path)))?.isDirectory() ?? false;
 }
 
-/** Returns true for a link that no task has made. Those of tasks point at a hidden folder beside them. */
+/** Returns true for a symlink that no task has made. A task's links point at a hidden folder beside them. */
 export async function isForeignLink(path: string): Promise<boolean> {
   if (!(await ifExists(lstat(path)))?.isSymbolicLink()) return false;
   return !isVersionOf(path, await readlink(path));
@@ -192,7 +195,10 @@ function recordedName(outputs: Outputs, path: string): string {
   return relative(dirname(taskFile(outputs, "json")), path);
 }
 
-/** Earlier versions listed no hidden folders. Their records name them only by an alias, or by an output's digest. */
+/**
+ * Finds the hidden folders of builds by earlier versions. Their records don't list those folders, and identify them
+ * only by an alias or by an output's digest.
+ */
 async function hiddenOfOlder(builds: readonly Build[], outputs: Outputs): Promise<readonly string[]> {
   const folders: string[] = [];
   for (const [name, path] of Object.entries(outputs)) {
@@ -217,7 +223,7 @@ async function sweep(outputs: Outputs): Promise<void> {
   for (const path of Object.values(outputs)) {
     const folder = dirname(path);
     const entries = (await ifExists(readdir(folder, { withFileTypes: true }))) ?? [];
-    // A backup that was made with `cp -r` or `mv` is only another link to the hidden folder.
+    // Keep a hidden folder that any link points to. A backup made with `cp -r` or `mv` is only another link to it.
     const linked = entries
       .filter((entry) => entry.isSymbolicLink())
       .map(({ name }) => attempt(() => readlinkSync(join(folder, name)), ["ENOENT", "EINVAL"]));
@@ -239,7 +245,7 @@ const build = v.object({
   outputs: v.record(v.string(), v.string()),
   /** The temporary paths that the outputs' files mention, by name. Each stays as a link to its output. */
   aliases: v.optional(v.record(v.string(), v.string()), {}),
-  /** The `places` of the build's {@link Origin} that the outputs mention. */
+  /** The paths from {@link Origin}'s `places` that the outputs mention. */
   places: v.optional(v.array(v.string()), []),
 });
 /** One build of a task's outputs. */
@@ -253,7 +259,9 @@ const record = v.object({
    * the previous build.
    */
   makings: v.array(build),
-  /** The hidden folders that builds have made, from the record's folder. No others are ever deleted. */
+  /**
+   * The hidden folders that the task's builds have made, relative to the record's folder. No others are ever deleted.
+   */
   hidden: v.optional(v.array(v.string())),
 });
 type TaskRecord = v.InferOutput<typeof record>;

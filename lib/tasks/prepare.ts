@@ -29,7 +29,7 @@ export interface PreparedTask {
   readonly given: TaskGiven;
   /** Lists the inputs with absolute paths. A pattern may match other files each time, as after an earlier task. */
   inputs(): TaskInputs;
-  /** Changes whenever the task's code does. */
+  /** A digest that changes whenever the task's code does. */
   readonly code: string;
   /** Absolute paths by name. */
   readonly outputs: Readonly<Record<string, string>>;

@@ -11,7 +11,7 @@ import { checkSha256, checkUrl } from "./option-checks.ts";
 
 /** Origins that may receive GITHUB_TOKEN. */
 const GITHUB = new Set(["https://github.com", "https://api.github.com", "https://raw.githubusercontent.com"]);
-/** GitHub's answers to a token that has expired or lacks a permission. */
+/** The HTTP statuses with which GitHub rejects a token that has expired or lacks a permission. */
 const BAD_TOKEN = new Set([401, 403, 404]);
 const NO_ANSWER = new Set<ErrorCode>(["NR-HOST-DOWNLOAD", "NR-HOST-DOWNLOAD-MISSING"]);
 
@@ -49,7 +49,7 @@ export async function remoteFile(ctx: Downloader, url: string, path: string, sha
   return { path, from: url, sha256: actual };
 }
 
-/** Sends GITHUB_TOKEN to GitHub, which raises its rate limit. GitHub refuses an expired token even for public files. */
+/** Sends GITHUB_TOKEN to GitHub, which raises the rate limit. GitHub rejects an expired token even for public files. */
 async function withToken(ctx: Downloader, url: string, path: string, sha256?: string): Promise<string> {
   const { GITHUB_TOKEN: token = "" } = ctx.env;
   if (token === "" || !GITHUB.has(new URL(url).origin)) return await ctx.download(url, path, { sha256 });
@@ -70,7 +70,7 @@ async function listedDigest(ctx: Downloader, url: string): Promise<string | unde
   const { origin, pathname } = new URL(url);
   const [, repository, tag, file] = RELEASE_FILE.exec(pathname) ?? [];
   if (file === undefined) return undefined;
-  // Other hosts with such paths are servers of GitHub Enterprise.
+  // Assume that any other host with such release URLs is a GitHub Enterprise server.
   const api = origin === "https://github.com" ? "https://api.github.com" : `${origin}/api/v3`;
   const path = join(ctx.scratch, "release.json");
   let why = "the release lists no SHA-256 for it";
@@ -81,7 +81,8 @@ async function listedDigest(ctx: Downloader, url: string): Promise<string | unde
     const [, listed] = /^sha256:([\da-f]{64})$/i.exec(asset?.digest ?? "") ?? [];
     if (listed !== undefined) return listed;
   } catch (thrown) {
-    // The API has a low rate limit, and proxies often allow only the downloads.
+    // Continue without a checksum if the API doesn't answer. Its rate limit is low, and proxies often allow only
+    // downloads.
     if (!(thrown instanceof CodedError && NO_ANSWER.has(thrown.code))) throw thrown;
     why = thrown.message;
   }

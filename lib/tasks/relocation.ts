@@ -73,7 +73,8 @@ function movedTarget(link: string, own: Move, moves: readonly Move[]): string {
   const towards = (path: string) => relative(dirname(moved(link, own)), path) || ".";
   const output = moves.find(({ from }) => isInside(target, from));
   if (output) return towards(moved(target, output));
-  // Such a relative link is already meant for the output's final location, so keep it.
+  // Keep a relative link that is dangling or stays inside its output, because it is already right for the final
+  // location.
   if (!isAbsolute(written) && (!existsSync(target) || (isTemporary(target) && isInside(own.from, target))))
     return written;
   if (!isTemporary(target)) return isAbsolute(written) ? written : towards(target);

@@ -174,7 +174,7 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
   const onWait = (owner: string) => progress(`waiting for pid ${owner}, which is running the same task`);
   return await withLock({ path, clock, timeoutMs: task.timeoutMs, signal, onWait }, () =>
     staged(async (staging) => {
-      // Another process may have built the outputs while this one waited for the lock.
+      // Check again, because another process may have built the outputs while this one waited for the lock.
       const now = await freshnessOf(prepared, runner);
       if (now.fresh) return skipped(now);
       const ended = new AbortController();
@@ -185,7 +185,7 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
       if (changed !== null) note(`${changed} changed while the task ran, so it will run again next time`);
       const inputs = changed === null ? now.inputs.digest : "unknown";
       const origin = { inputs, places: placesOf(prepared, now.inputs), makings: now.makings };
-      // The user may have edited an old output while the task ran.
+      // Check the old outputs again before replacing them, because the user may have edited one while the task ran.
       await checkOutputs(prepared, runner);
       await commit(prepared, staging, origin, signal, note);
       return { fresh: false, why: now.whyItRan ?? now.why };
@@ -200,7 +200,8 @@ async function execute(prepared: PreparedTask, runner: TaskRunner, staging: Stag
   try {
     const work = lend(() => prepared.task.run(context));
     await Promise.race([work, abandoned(signal, clock)]);
-    // A failed `$.sync` of zx doesn't throw, but leaves a rejection that nobody handles. That must surface first.
+    // Wait a moment so that unhandled rejections surface. A failed `$.sync` of zx doesn't throw, but leaves such a
+    // rejection.
     await clock.sleep(1);
     signal.throwIfAborted();
   } catch (thrown) {

@@ -7,10 +7,16 @@ import type { Task } from "../model/task.ts";
 import { isInPackage, lateImports, readWithImports } from "../scenario/loader/imports.ts";
 import { digestOfSources, loadedWithImports } from "../scenario/loader/loaded-files.ts";
 
-/** Code can read a variable in many ways, such as `$NAME`, `const { NAME } = env` or `printenv NAME`, so any word counts. */
+/**
+ * Matches any word in a task's code as a possible variable name. Code can read a variable in many ways, such as
+ * `$NAME`, `const { NAME } = env` or `printenv NAME`.
+ */
 const WORD = /\b_*[A-Za-z]\w*/g;
 
-/** A process loads each file once. A running task may import further ones, which the next process wouldn't know of. */
+/**
+ * The source files of each task as they were first seen. A running task may import more files, but counting those would
+ * give a different digest than the next process computes.
+ */
 const firstSeen = new Map<string, ReadonlyMap<string, string>>();
 
 function textsOf(file: string, definedIn: readonly string[]): ReadonlyMap<string, string> {
@@ -19,7 +25,7 @@ function textsOf(file: string, definedIn: readonly string[]): ReadonlyMap<string
   return new Map([...readWithImports(loaded.size === 0 ? [file] : lateImports(loaded)), ...loaded]);
 }
 
-/** Digests are stored, so guessing a secret from one must be slow. */
+/** Hashes a secret with a slow function, because the digests are stored and must be hard to reverse by guessing. */
 export function slowDigest(secret: string, salt: string): string {
   return scryptSync(secret, salt, 16).toString("hex");
 }
@@ -33,7 +39,7 @@ export function codeDigest(task: Task, env: Readonly<Record<string, string | und
   const ofOptions = Object.values(task.options).map(({ variable }) => variable);
   const code = [task.recipe, ...own].join("\n").replaceAll(/\\[nrt0]/g, " ");
   const words = new Set(code.match(WORD));
-  // A name such as `app.mode` has several words.
+  // A variable such as `app.mode` isn't a single word, so search for it as a substring.
   const isNamed = (name: string) => words.has(name) || (/\W/.test(name) && code.includes(name));
   const variables = Object.keys(env).filter(
     (name) => isNamed(name) && typeof env[name] === "string" && !ofOptions.includes(name),

@@ -27,7 +27,7 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
   const runnerIdentity = identify(process.pid);
   const label = `task:${task}`;
   const secretEnv = secretVariables(secretsOf(prepared.task, given));
-  // These marks let other commands find leftovers if this process is killed.
+  // These environment variables let other commands find the task's processes if this process is killed.
   const marks = markVariables({
     runId,
     role: "runner",
@@ -68,7 +68,7 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
       progress,
       note,
       async download(url, path, { sha256, headers } = {}) {
-        // The query is left out, because it may contain a signature.
+        // Show only the file name, because the URL's query may contain a signature.
         const name = URL.parse(url)?.pathname.split("/").at(-1) || "a file";
         progress(`downloading ${name}`, 0, null);
         const fetched = await download({

@@ -9,8 +9,8 @@ import { leftOut, onlyMembers, wholeParts } from "./plugins.mjs";
 import { pageScript } from "./report-page.mjs";
 
 /**
- * Parts that are a single file each. A run starts many nodes; once loaded, a node changes V8's flags, after which V8
- * would reject the compiled code of any other part. A thread is started with one text and has no part loader. The version
+ * The bundles that must each be a single file. A node changes V8's flags once it is loaded, after which V8 would reject
+ * the compiled code of any other bundle. A worker thread is started from one text and can't load more. `--version`
  * needs little of the command line.
  */
 const WHOLE = {
@@ -26,8 +26,8 @@ const COMMAND_LINE = "lib/cli/main.ts";
 const PLAN = "lib/cli/commands/plan.ts";
 
 /**
- * Two parts that combine about eighty others: those that starting the command line needs, and those that planning needs
- * in addition, as every run does. Modules of one part use each other's exports directly, which is faster.
+ * Two bundles that combine about eighty smaller ones: those needed to start the command line, and those that planning
+ * needs in addition, as every run does. Modules in one bundle use each other's exports directly, which is faster.
  */
 const TOGETHER = { "start.js": COMMAND_LINE, "plan.js": PLAN };
 
@@ -121,7 +121,7 @@ const LAZY_BUILTINS = [
   "node:zlib",
 ];
 
-/** Name of the part in which the program starts. */
+/** The name of the bundle in which the program starts. */
 const ENTRY = "cli.js";
 
 const LOADER = fileURLToPath(new URL("./part-loader.mjs", import.meta.url));
@@ -141,14 +141,14 @@ const COMMON = {
   ...MINIFIED,
   bundle: true,
   format: "esm",
-  // The main file contains every hash; of its modules, only the used ones are bundled.
+  // Use hash-wasm's ES module build, of which only the used hashes are bundled. Its main file contains every hash.
   alias: { "hash-wasm": "hash-wasm/dist/index.esm.js" },
   logLevel: "warning",
   metafile: true,
   write: false,
 };
 
-/** CommonJS has no `import.meta.url`, so each part receives its URL as a parameter. */
+/** CommonJS has no `import.meta.url`, so each bundle receives its URL as a parameter. */
 const PART_URL = "__nomos_run_url";
 
 /**
@@ -189,7 +189,8 @@ export async function bundle({ root, stamp }) {
   }
   for (const [name, specifier] of Object.entries(LAZY_PACKAGES)) {
     if (!split.metafile.inputs[`lazy:${name}`]) continue;
-    // A CommonJS package's exports are unknown until it is loaded, so `export *` would export nothing.
+    // Re-export with `module.exports`. A CommonJS package's exports are unknown until it is loaded, so `export *` would
+    // export nothing.
     const exported = name === "zx" ? ZX : `require(${JSON.stringify(specifier)})`;
     const stdin = { contents: `module.exports = ${exported}`, resolveDir: root };
     built.set(name, await build({ ...common, format: "cjs", stdin, outfile: `/parts/${name}.js` }));

@@ -58,7 +58,7 @@ function readelf(what, file) {
  * @param {System} system
  */
 function locate(name, { name: target, triplet, packages }) {
-  // Debian's folders for native programs, and for cross-building and emulation.
+  // Search Debian's folder for native libraries, then its folder for cross-compiling and emulation.
   const folders = [`/lib/${triplet}`, `/usr/${triplet}/lib`];
   const path = folders.map((folder) => join(folder, name)).find((candidate) => existsSync(candidate));
   if (path) return path;

@@ -9,7 +9,10 @@ const PARTS = {
   keeper: ["keeper.c", "holds.c", "trial.c"],
   preload: ["-shared", "-fPIC", "preload.c", "waits.c", "timers.c", "sockets.c", "announce.c"],
 };
-/** Releases promise to run with glibc 2.34, but a compiler's headers can choose newer functions. */
+/**
+ * The newest glibc that a release may need (2.34). It must be checked, because a compiler's headers can pick newer
+ * functions.
+ */
 const GLIBC_MINOR = 34;
 
 /** @param {string} path */

@@ -29,12 +29,12 @@ export async function declarations({ root, folder, version }) {
         noEmit: false,
         declaration: true,
         emitDeclarationOnly: true,
-        // Types are checked separately.
+        // Skip type checking, which is a separate step.
         noCheck: true,
         rootDir: root,
         outDir: out,
         typeRoots: [join(root, "node_modules/@types")],
-        // A scenario's own import of nomos-run would lead out of the sources.
+        // Clear the path aliases, with which an import of `nomos-run` would resolve to a file outside the sources.
         paths: {},
       },
       files: [join(root, "lib/index.ts")],
@@ -78,7 +78,7 @@ function withExactImports(path, text, files) {
   return (
     text
       .replaceAll(/^\/\/\/ <reference types=.*$/gm, "")
-      // zx leaves the types of this package to its users, so they are missing for every compiler.
+      // Replace the types of fs-extra with `any`, because zx doesn't depend on them and so no compiler would find them.
       .replaceAll('typeof import("fs-extra")', "any")
       .replaceAll(STATEMENT, (whole, specifier) => whole.replace(/["'][^"']+["']$/, `"${exact(specifier)}"`))
       .replaceAll(IMPORT_TYPE, (_, specifier) => `import("${exact(specifier)}")`)

@@ -43,7 +43,7 @@ export function tryOut(executable, folder, scenario) {
     const ran = spawnSync(executable, args, { cwd: folder, env, encoding: "utf8", timeout: START_MS });
     if (ran.status === 0) continue;
     const how = ran.error?.message ?? `ended with ${ran.signal ?? `exit code ${ran.status}`}`;
-    // Node quotes the line that threw, which is a whole minified part.
+    // Drop very long lines: Node quotes the line that threw, which is a whole minified bundle.
     const said = (ran.stderr ?? "").split("\n").filter((line) => line.trim() !== "" && line.length < 500);
     throw new Error([`the new executable doesn't work: nomos-run ${args.join(" ")}: ${how}`, ...said].join("\n  "));
   }
@@ -85,20 +85,22 @@ export function makeExecutable({ folder, target, node, program, scenario, files 
   const assets = [...files, ...program.assets];
   for (const name of [PAGE_SCRIPT, ...texts.keys()]) assets.push([name, name]);
   if (target.isHost) {
-    // Compiled code works only with one version of V8 on one kind of processor.
+    // Precompile only for this machine, because V8's compiled code works only with one V8 version on one kind of
+    // processor.
     compileTexts(folder, program, scenario);
     for (const name of texts.keys()) assets.push([`${name}.cache`, `${name}.cache`]);
   } else for (const [name, source] of texts) writeFileSync(join(folder, name), source);
   writeFileSync(join(folder, "main.cjs"), main);
   const config = {
-    // This name is in stack traces.
+    // This file name appears in stack traces.
     main: "main.cjs",
     output: "application.blob",
     assets: Object.fromEntries(assets.toSorted(([a], [b]) => (a < b ? -1 : 1))),
     disableExperimentalSEAWarning: true,
-    // V8 would stop at 4 GiB on any machine, which a long run exceeds. This flag doesn't invalidate the compiled code.
+    // Raise V8's heap limit, which is 4 GiB on any machine and too small for a long run. This flag doesn't invalidate
+    // the precompiled code.
     execArgv: ["--disable-warning=ExperimentalWarning", "--max-old-space-size-percentage=75"],
-    // The user's NODE_OPTIONS are meant for other programs.
+    // Ignore the user's NODE_OPTIONS, which are meant for other programs.
     execArgvExtension: "none",
   };
   writeFileSync(join(folder, "sea.json"), JSON.stringify(config));
@@ -113,9 +115,9 @@ export function makeExecutable({ folder, target, node, program, scenario, files 
   if (onMac) execFileSync("codesign", ["--remove-signature", executable]);
   const segment = onMac ? ["--macho-segment-name", "NODE_SEA"] : [];
   const postject = fileURLToPath(import.meta.resolve("postject/dist/cli.js"));
-  // Runs in another process, since it prints warnings about the missing symbols.
+  // Run postject in another process, because it prints warnings about the stripped symbols.
   run(postject, executable, "NODE_SEA_BLOB", "application.blob", "--sentinel-fuse", FUSE, ...segment);
-  // Apple's processors run only signed programs.
+  // Sign the executable on macOS, because Apple's processors run only signed programs.
   if (onMac) execFileSync("codesign", ["--sign", "-", executable]);
   if (target.isHost) tryOut(executable, folder, scenario);
   return executable;

@@ -42,7 +42,7 @@ function take(path) {
 function ownerLives(path) {
   try {
     const owner = Number(readFileSync(path, "utf8"));
-    // The file is empty just after its owner has created it.
+    // An empty lock file counts as held, because its owner has only just created it.
     return owner === 0 || process.kill(owner, 0);
   } catch (error) {
     if (codeOf(error) === "ENOENT" || codeOf(error) === "ESRCH") return false;

@@ -7,7 +7,10 @@ import { filesBelow } from "./files.mjs";
 export const TOP_PAGES = ["README.md", "CHANGELOG.md", "SECURITY.md"];
 
 const FOLDERS = ["docs", "scenarios", "examples", "assets/schemas"];
-/** The pages for contributors need a checkout. Hidden folders and packages come from trying an example in place. */
+/**
+ * The folders that the built-in manual omits: the pages for contributors, which need a checkout, and the hidden folders
+ * and packages that trying an example leaves behind.
+ */
 const NOT_FOR_USERS = /^(\..*|node_modules|contributing)$/;
 
 /**

@@ -38,14 +38,14 @@ export async function makePackage({ root, folder, stamp, types, clock }) {
     noCheck: true,
     declaration: true,
     rewriteRelativeImportExtensions: true,
-    // Leaves no syntax that the oldest Node doesn't know, such as `using`.
+    // Compile away syntax that the oldest supported Node doesn't know, such as `using`.
     target: "ES2023",
     rootDir: root,
     outDir: join(folder, "package"),
     typeRoots: [join(root, "node_modules/@types")],
     paths: {},
   };
-  // No module imports a thread's entry, so it is listed here.
+  // List the worker thread's entry file explicitly, because no module imports it.
   const files = ["cli.ts", "lib/index.ts", "lib/host/sign-ahead/worker.ts"].map((path) => join(root, path));
   writeFileSync(project, JSON.stringify({ extends: join(root, "tsconfig.json"), compilerOptions, files, include: [] }));
   await promisify(execFile)(join(root, "node_modules/.bin/tsc"), ["-p", project]);
@@ -53,7 +53,7 @@ export async function makePackage({ root, folder, stamp, types, clock }) {
   const out = join(folder, "package");
   /** @type {(path: string, change: (text: string) => string) => void} */
   const rewrite = (path, change) => writeFileSync(join(out, path), change(readFileSync(join(out, path), "utf8")));
-  // The compiler rewrites imports only in JavaScript.
+  // Rewrite the imports in declaration files by hand, because the compiler rewrites them only in JavaScript.
   for (const path of filesBelow(out, /\.d\.ts$/)) {
     rewrite(path, (text) => text.replaceAll(/(["'])(\.{1,2}\/[^"']+)\.ts\1/g, "$1$2.js$1"));
   }

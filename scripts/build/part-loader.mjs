@@ -1,5 +1,6 @@
 /**
- * Part of the executable: loads the program's parts from texts, which are assets with V8's compiled code beside them.
+ * This file is embedded in the executable. It loads the program's bundles, which are assets with V8's compiled code
+ * beside them.
  */
 import { createRequire } from "node:module";
 import { getAsset, getAssetKeys, getRawAsset } from "node:sea";
@@ -21,7 +22,7 @@ export function loader(together) {
     const cache = `${name}.cache`;
     const script = new Script(getAsset(name, "utf8"), {
       filename: `nomos-run:${name}`,
-      // An executable built on another kind of machine has no compiled code.
+      // The compiled code is missing if the executable was built on another kind of machine.
       ...(caches.has(cache) ? { cachedData: new Uint8Array(getRawAsset(cache)) } : {}),
     });
     return script.runInThisContext();

@@ -36,7 +36,7 @@ const DECLARED = ["@types/node", "undici-types", "valibot", "zx"];
 export async function makeRelease({ root, dist, inputs, stamp, program, types }) {
   const { name, version, license } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const cache = join(dist, ".packages");
-  // Imported only here: most builds make no image, and it loads a part of the program.
+  // Import this lazily, because most builds make no image and it loads some of the program's own code.
   const { makeImageArchive } = await import("./image-archive.mjs");
   const build = `${version} (${[stamp.commit ?? [], stamp.inputs].flat().join(", ")})`;
   const scenario = join(root, "scenarios/smoke.scenario.ts");
@@ -83,7 +83,7 @@ export async function makeRelease({ root, dist, inputs, stamp, program, types })
     writeFileSync(join(made, "SHA256SUMS"), checksums(made));
     rmSync(join(dist, "release"), { recursive: true, force: true });
     renameSync(made, join(dist, "release"));
-    // A program that runs from this checkout looks for the archive here.
+    // Also link each image archive into `dist`, where a program that runs from this checkout looks for it.
     for (const target of RELEASED) {
       const beside = join(dist, imageArchive(target));
       rmSync(beside, { force: true });

@@ -19,7 +19,7 @@ export async function pageScript(root) {
     // Every report contains a copy of uPlot, so it must contain its licence.
     banner: { js: `/* uPlot: ${ofCharts("LICENSE").replaceAll("\r", "")} */` },
     define: { CHART_STYLE: JSON.stringify(ofCharts("dist/uPlot.min.css")) },
-    // The result must not depend on files that aren't inputs of the build.
+    // Ignore tsconfig.json, because the result must not depend on files that aren't inputs of the build.
     tsconfigRaw: {},
     bundle: true,
     minify: true,

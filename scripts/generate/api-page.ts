@@ -9,9 +9,9 @@ export const API_PAGE = "docs/reference/api.md";
 
 /** A public function, method or property. */
 export interface Item extends Member {
-  /** The file that declares it. */
+  /** The file that declares the function, method or property. */
   readonly file: string;
-  /** The value on which the page shows it, such as `node`. */
+  /** The name of the object on which the API page shows the member, such as `node`. */
   readonly receiver: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export function itemsOf({ names }: Part): readonly Item[] {
   });
 }
 
-/** A property with an example holds a function. */
+/** Returns true if a member is a method. A property with an example counts as one, because it holds a function. */
 export function isMethod(member: Member): boolean {
   return /^\w+\??[(<]/.test(member.signatures[0] ?? "") || exampleOf(member) !== undefined;
 }

@@ -3,7 +3,10 @@
 export interface Part {
   readonly title: string;
   readonly about: string;
-  /** The functions of the part, and the types whose methods it lists. `node.Lifecycle` shows them on `node`. */
+  /**
+   * The functions in this section of the API page, and the types whose methods it lists. `node.Lifecycle` shows the
+   * methods of `Lifecycle` on `node`.
+   */
   readonly names: string;
 }
 
@@ -113,7 +116,7 @@ export const UNLISTED_TYPES: readonly string[] = [
   ...["HeadChange", "SeenBlock", "WalletNote", "ProjectDefaults", "Json", "StepsFunction"],
 ];
 
-/** The members that serve the runner, or only one kind of node. */
+/** The members that the API page omits, because only the runner or only one kind of node uses them. */
 export const UNLISTED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
   BlockFeed: ["messageDepth"],
   CallOptions: ["watchMs"],

@@ -10,7 +10,7 @@ export function entryOf(member: Member, receiver: string | undefined): string {
   const { name, signatures, comment } = member;
   const example = exampleOf(member);
   if (example === undefined) throw new Error(`the comment of ${name} needs an @example`);
-  // The example in a builder's comment continues a chain of calls.
+  // A builder's example starts with a dot, so put the receiver's name in front of it.
   const shown = receiver && example.startsWith(".") ? receiver + example : example;
   const forms = [...new Set(signatures.map(withoutTypes))].map(code).join(", ");
   return [

@@ -3,13 +3,13 @@ import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
 import { pageWithTables } from "./marked-tables.ts";
 import { optionTable } from "./options.ts";
 
-/** Scenarios set the options of these checks through methods, which the page explains. */
+/** The checks that get no table of options, because scenarios configure them through methods that the page explains. */
 const WITH_METHODS = ["logs", "promql", "sometimes", "thresholds"];
 
 /** Returns `docs/checks.md` with the description and the options of each built-in check. */
 export function checksPage() {
   const entries = Object.entries(CHECK_TEXTS).map(([kind, { catches, misses }]) => {
-    // The page explains this option once, for all checks.
+    // Leave out `falseAlarm`, which the page explains once for all checks.
     const { falseAlarm: _, ...options } = BUILT_IN_EXPECTATIONS.get(kind)?.options.entries ?? {};
     const hasTable = !WITH_METHODS.includes(kind) && Object.keys(options).length > 0;
     const table = hasTable ? `\n\n${optionTable(`lib/expectations/${kind}.ts`, options)}` : "";

@@ -7,9 +7,9 @@ const ROOT = resolve(import.meta.dirname, "../..");
 /** A method, property or option. */
 export interface Member {
   readonly name: string;
-  /** One for each overload, on one line. */
+  /** The member's signatures, one for each overload and each on one line. */
   readonly signatures: readonly string[];
-  /** Its doc comment without the stars; empty if it has none. */
+  /** The doc comment without its stars; empty if there is none. */
   readonly comment: string;
 }
 

@@ -7,7 +7,7 @@ import { CONTROL_CALLS, CONTROL_STATUSES, ControlErrorSchema, MAX_BODY_BYTES } f
 export function controlOpenApi(): object {
   const schemas: Record<string, unknown> = {};
   const json = (name: string, schema: v.GenericSchema) => {
-    // Only code can check a duration.
+    // Skip custom `check` rules such as that for durations, because JSON Schema can't express them.
     const { $schema: _, ...converted } = toJsonSchema(schema, { target: "draft-2020-12", ignoreActions: ["check"] });
     schemas[name] = converted;
     return { "application/json": { schema: { $ref: `#/components/schemas/${name}` } } };

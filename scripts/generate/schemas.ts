@@ -48,7 +48,7 @@ export function schemaFiles(): ReadonlyMap<string, string> {
   const files = new Map<string, string>(
     DOCUMENTS.map(([name, title, schema, describe]) => {
       const document = toJsonSchema(schema, {
-        // Accepts any JSON, since only code can check the value.
+        // Use a schema that accepts any JSON, because JSON Schema can't express this value's validation.
         overrideSchema: ({ valibotSchema }) => (valibotSchema.type === "custom" ? {} : undefined),
         ignoreActions: ["check"],
       });

@@ -4,9 +4,12 @@ import { build } from "esbuild";
 /** `test/stand-in/start.sh` looks for the bundles here. */
 const FOLDER = "node_modules/.cache/stand-in";
 
-/** Bundles the stand-ins, because the tests start them about a thousand times. */
+/**
+ * Bundles the stand-ins, which imitate the real node's programs, because the tests start them about a thousand times.
+ */
 export async function bundleStandIns(): Promise<void> {
-  // esbuild doesn't touch a file that is unchanged, which would then stay older than its sources.
+  // Delete the old bundles first. esbuild doesn't rewrite an unchanged file, which would then look older than its
+  // sources.
   rmSync(FOLDER, { recursive: true, force: true });
   await build({
     entryPoints: ["main", "genesis-tool", "nomos/main", "nomos/circuits"].map((name) => `test/stand-in/${name}.ts`),

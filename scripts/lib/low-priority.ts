@@ -14,7 +14,8 @@ if (isMainThread) {
   try {
     if (existsSync(SESSION_PRIORITY)) writeFileSync(SESSION_PRIORITY, String(NICE));
   } catch (thrown) {
-    // The kernel limits how often unprivileged users may write it. The test then just runs at normal priority.
+    // Ignore the error: the kernel limits how often unprivileged users may set this. The test then runs at normal
+    // priority.
     if (systemCode(thrown) === undefined) throw thrown;
   }
 }

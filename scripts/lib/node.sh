@@ -24,7 +24,7 @@ install_packages() {
     return 3
   }
   echo "nomos-run: installing packages ..." >&2
-  # No package needs its install script.
+  # Skip install scripts, because no package needs them.
   (cd "$1" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null) || {
     echo "nomos-run: npm ci failed; see its last lines" >&2
     return 3

@@ -4,30 +4,30 @@ import type { Folder, TestFile } from "./test-folders.ts";
 /** Test files that run in one process. */
 export type Group = readonly TestFile[];
 
-/** Groups that run in their order, this many at a time. */
+/** A queue of test groups that start in order, with a limit on how many run at once. */
 export interface Lane {
   readonly groups: readonly Group[];
   readonly atOnce: number;
-  /** This many more may start while the machine is mostly idle. */
+  /** The number of extra test groups that may run while the machine is mostly idle. */
   readonly spare?: number;
 }
 
-/** Lanes that run beside each other. A phase starts when the previous one has ended. */
+/** Queues of tests (lanes) that run in parallel. A phase starts when the previous one has ended. */
 export type Phase = readonly Lane[];
 
 export interface Schedule {
-  /** Null if no file needs the cluster. */
+  /** The phases of the tests that need the Kubernetes cluster; null if there are none. */
   readonly inCluster: { readonly busy: Phase; readonly paced: readonly Phase[] } | null;
   readonly paced: Phase;
-  /** These run beside the paced tests. */
+  /** Mostly idle real-time tests, which run alongside the paced tests that must keep up with short slots. */
   readonly longSlots: Phase;
-  /** These get the processor time that the paced tests leave while they wait for slots. */
+  /** CPU-bound tests, which use the processor time that the real-time tests leave while they wait for slots. */
   readonly computed: readonly Group[];
-  /** These keep only virtual time, so they can wait for whatever processor time is left, until `waiting` has ended. */
+  /** Tests in virtual time, which can use whatever processor time is left until the `waiting` phase has ended. */
   readonly fillers: readonly Group[];
   /** Tests of processes, which spend much of their time waiting. They start when `computed` has ended. */
   readonly waiting: Phase;
-  /** These need the whole machine, and come last. */
+  /** The tests that need the whole machine. They run last. */
   readonly busy: readonly Phase[];
 }
 
@@ -64,22 +64,24 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
   const withoutBrowser = withComponent.filter((file) => !usesBrowser(file));
   const containersLast = [...withoutBrowser.filter((file) => !usesEngine(file)), ...withoutBrowser.filter(usesEngine)];
   const longSlots = inFolders(files, "long-slots");
-  // At low priority, a group with half of the long tests would come close to the time limit of one process.
+  // Split the long tests into several groups. At low priority, half of them would come close to one process's time
+  // limit.
   const longGroups = (runsAll ? 4 : 2) * processors;
   return {
     inCluster: clusterPhases(all.filter(({ component }) => component === "k8s")),
     paced: [each(inFolders(files, "paced"))],
-    // These files are mostly idle, so two fit beside a paced one. Containers are costly to start, and share one lane.
+    // Tests with long slots are mostly idle, so two can run beside a paced test. Those with containers are costly to
+    // start, and share one queue.
     longSlots: [each(longSlots.filter(usesEngine)), each(longSlots.filter((file) => !usesEngine(file)))],
     computed: [...together(inFolders(files, "unit"), processors), ...each(inFolders(files, "batch")).groups],
     fillers: together(inFolders(files, "simulated", "long"), longGroups),
-    // The short files come last, and fill the gaps.
+    // Run the short test files last, so that they fill the gaps.
     waiting: [
       { ...each(inFolders(own, "runs", "process"), 2 * processors + 1), spare: processors },
       each(inFolders(needing, "runs")),
     ],
     busy: [
-      // The many short files with containers come last, and fill the gaps.
+      // Run the many short test files with containers last, so that they fill the gaps.
       [each(containersLast, processors + 1)],
       [each(withComponent.filter(usesBrowser), processors)],
       [each(inFolders(files, "alone", "thorough"))],
@@ -89,13 +91,13 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
 
 function clusterPhases(files: readonly TestFile[]): Schedule["inCluster"] {
   if (files.length === 0) return null;
-  // The cluster itself needs much processor time, so a third run would starve the others.
+  // Run only two files at a time, because the cluster itself needs much processor time.
   return {
     busy: [each(inFolders(files, "process", "batch", "unit", "long", "simulated"), 2)],
     paced: [
       [each(inFolders(files, "long-slots"), 2)],
       [each(inFolders(files, "paced")), each(inFolders(files, "runs"))],
-      // The cluster may need minutes to recover from a test that runs alone.
+      // Run these tests last, because the cluster may need minutes to recover from one of them.
       [each(inFolders(files, "thorough", "alone"))],
     ],
   };

@@ -8,7 +8,7 @@ import { MAIN_PATH_TAG, MARKS } from "../../test/support/marks.ts";
 export interface Options {
   /** Path, without its extension, of the files that Node's reporters write: a `.log` and a JUnit `.xml`. */
   readonly reports: string;
-  /** A process that takes longer is killed, with all that it started in its process group. */
+  /** The time limit. A test process that takes longer is killed, together with its whole process group. */
   readonly limitMs: number;
   /** True to run at a lower CPU priority. */
   readonly lowPriority?: boolean;
@@ -20,7 +20,7 @@ export interface Options {
 
 export interface Results {
   readonly passed: number;
-  /** Tests that were skipped for another reason than their mark. */
+  /** The tests that were skipped for another reason than a mark such as `SLOW`, for example a missing component. */
   readonly skipped: readonly string[];
   /** Failures with their files and reasons. */
   readonly failures: readonly string[];
@@ -42,7 +42,7 @@ interface Case {
   readonly failure?: { readonly "#text": string };
 }
 
-/** The end of a log, in characters. It explains a failure outside of tests. */
+/** How many characters from the end of a log are shown to explain a failure outside any test. */
 const KEPT = 4_000;
 
 const LOADER = join(import.meta.dirname, "load-tests.ts");
@@ -94,7 +94,8 @@ export async function runTestFiles(files: readonly string[], options: Options): 
   const cases = readCases(`${reports}.xml`);
   const results = resultsOf(cases);
   const end = late ? `did not end within ${limitMs / 1_000} s` : `ended with ${signal ?? code}`;
-  // A process that exits in the middle of a test writes no report, whatever its exit code.
+  // Check that the report explains the exit. A process that exits in the middle of a test writes none, even with exit
+  // code 0.
   const isExplained = code === 0 ? cases.length > 0 : results.failures.length > 0;
   if (!late && isExplained) return results;
   const logEnd = readFileSync(`${reports}.log`, "utf8").slice(-KEPT);

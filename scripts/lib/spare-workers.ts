@@ -1,4 +1,4 @@
-/** Starts more tests while the running ones only wait. A slow or busy machine gets no more than usual. */
+/** Starts extra tests while the running ones are only waiting. A slow or busy machine gets no extra tests. */
 import { availableParallelism, cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -23,7 +23,9 @@ interface Spare {
   readonly isIdle: (over: AbortSignal) => Promise<boolean>;
 }
 
-/** Takes one item from the queue after each look that finds the machine idle. Resolves when all its work has ended. */
+/**
+ * Starts one more item from the queue each time the machine is found idle. Resolves when all those items have ended.
+ */
 export async function workWhileIdle<T>(
   queue: Iterator<T>,
   { most, over, isIdle }: Spare,

@@ -5,25 +5,25 @@ import { readFileSync } from "node:fs";
 type Plain = "all" | "main paths" | "none";
 
 export const FOLDERS = {
-  /** Only computes, and is short. Files share processes. */
+  /** Short tests that only compute. Their files share processes. */
   unit: "all",
-  /** Only computes, for more than two seconds. Files share processes. */
+  /** Tests that only compute, for more than two seconds. Their files share processes. */
   long: "all",
-  /** Whole runs in the simulation. Files share processes. */
+  /** Tests that make whole runs in the simulation. Their files share processes. */
   simulated: "all",
-  /** Keeps a processor busy with programs that it starts, but runs no node in real time. */
+  /** Tests that start CPU-heavy programs, but run no node in real time. */
   batch: "main paths",
-  /** Tries one part with programs or sockets. Several files run at once. */
+  /** Tests of one component that use programs or sockets. Several files run at once. */
   process: "all",
-  /** Starts whole commands, or takes many CPU seconds. Several files run at once. */
+  /** Tests that start whole commands, or take many CPU seconds. Several files run at once. */
   runs: "main paths",
-  /** Must keep up with short slots in real time. One file runs at a time. */
+  /** Tests that must keep up with short slots in real time. One file runs at a time. */
   paced: "main paths",
-  /** Runs in real time with long and mostly idle slots, so that a paced test can run beside it. */
+  /** Tests in real time with long, mostly idle slots. They can run beside a test with short slots. */
   "long-slots": "main paths",
-  /** Needs the whole machine, or disturbs it. */
+  /** Tests that need the whole machine, or disturb other tests. */
   alone: "main paths",
-  /** Tries an unusual setup, or the files of a release. It runs alone, and only with `--thorough` or `--only`. */
+  /** Tests of an unusual setup, or of a release's files. They run alone, and only with `--thorough` or `--only`. */
   thorough: "none",
 } as const satisfies Record<string, Plain>;
 export type Folder = keyof typeof FOLDERS;

@@ -5,7 +5,8 @@
 import hooks from "node:async_hooks";
 
 const { createHook } = hooks;
-// The test runner has no option for this. But it keeps the `createHook` that it finds when it is loaded.
+// Node's test runner has no option to stop tracking promises. But it keeps the `createHook` that it finds when it is
+// loaded, so replace that first.
 hooks.createHook = (callbacks) => createHook({ ...callbacks, trackPromises: false });
 process.getBuiltinModule("node:test");
 hooks.createHook = createHook;

@@ -48,7 +48,7 @@ export class NodePoller {
     const node = this.#options.cluster.node(name);
     if (node.state === "stopped" || this.#unreachable.has(name)) return null;
     const change = node.client.transport.changed?.();
-    if (change) return orAbort(change, signal).catch(() => undefined); // The loop ends with the signal.
+    if (change) return orAbort(change, signal).catch(() => undefined); // The loop checks the signal.
     return this.#options.news?.next(node, signal) ?? null;
   }
 

@@ -19,8 +19,8 @@ import type { Part, Site } from "./part.ts";
 /** Settings of Blend, the network that hides which node proposed a block. */
 export interface BlendOptions {
   /**
-   * How many nodes are providers from the genesis on, counted from the first node; all nodes by default. Nodes that
-   * aren't providers are called edge nodes.
+   * The number of nodes that are Blend providers from the genesis on, counted from the first node; all nodes by
+   * default. Nodes that aren't providers are called edge nodes.
    */
   readonly providers?: number;
   /** The number of providers that a message passes through; 1 by default. */
@@ -70,7 +70,7 @@ export interface SettingsOptions {
   readonly offlineGrace?: Duration;
   /**
    * The time between a node's searches for peers; `"30s"` by default. Nodes don't search for peers if their traffic
-   * goes through the relays that inject faults of links.
+   * goes through the proxies that inject link faults.
    */
   readonly peerSearch?: Duration;
   /** The interval at which a node asks its time server; `"1s"` by default. */
@@ -102,7 +102,7 @@ export interface ChainOptions {
   readonly blend?: BlendOptions;
   /** Sets the lengths of an epoch's phases. */
   readonly epoch?: EpochOptions;
-  /** Turns the rewards for mining on. */
+  /** Enables rewards for mining by proof of work. */
   readonly mining?: MiningOptions;
   /** The time from the start of the nodes to slot 0, about a second by default. Profiles don't shorten this time. */
   readonly genesisIn?: Duration;
@@ -124,7 +124,7 @@ const LEAST: Readonly<Record<string, number>> = {
   inactivityEpochs: LEAST_INACTIVITY,
 };
 
-/** Adds the options of a `chainWith` call to the draft. Each option replaces its value from an earlier call. */
+/** Adds the options of a `chainWith` call to the scenario. Each option replaces its value from an earlier call. */
 export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   const part = draft.part("chain", at);
   const { publicNetwork, blend, epoch, mining, genesisIn, genesisAgo, settings, deploymentPatch } = part.options(

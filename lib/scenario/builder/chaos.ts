@@ -163,7 +163,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /**
-   * Lets nodes declare themselves as providers of Blend.
+   * Makes nodes register in the ledger as providers of the Blend mix network.
    * @example .declare({ at: "20s", targets: "validator-2" })
    */
   declare(options: ProviderChange): this {
@@ -171,7 +171,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /**
-   * Lets providers of Blend withdraw their declarations.
+   * Makes providers of the Blend mix network withdraw their registrations.
    * @example .withdraw({ at: "2m", targets: "validator-2" })
    */
   withdraw(options: ProviderChange): this {
@@ -253,8 +253,11 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return this.turnOn(this.allowQuorumLoss, "allowsQuorumLoss");
   }
 
-  /** Adds a fault, unless one of its options is refused. */
-  /** A workload whose faults were all refused isn't checked, because it would be refused again for having none. */
+  /** Adds a fault to the scenario, unless one of its options is invalid. */
+  /**
+   * Skips further checks of the workload if all its faults were invalid. They would only add an error about having no
+   * faults.
+   */
   #noteEmptiness(at: Site): void {
     const { faults, restart } = this.component.options;
     this.optionsPart(at)
@@ -276,7 +279,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     }
     if (part.isRefused) {
       part.vacate();
-      // The other faults are still checked, unless they may depend on this one.
+      // Keep validating the other faults, unless they may depend on the invalid one, as on a node's join or upgrade.
       const { joins, installs } = FAULT_KINDS[kind];
       if (joins || installs) this.optionsPart(at).child("neededFault").setRefused(true);
     } else this.component.options["faults"] = [...faults, fault];

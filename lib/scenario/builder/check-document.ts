@@ -12,7 +12,10 @@ import { BUILT_IN_WORKLOADS } from "./workloads.ts";
 
 export const BUILT_IN = { workloads: BUILT_IN_WORKLOADS, expectations: BUILT_IN_EXPECTATIONS };
 
-/** Finds the problems of a written plan that don't depend on the backend. Skips checks that need a refused value. */
+/**
+ * Finds the problems of a scenario that don't depend on the backend. Skips checks that need a value that was already
+ * rejected.
+ */
 export function checkDocument(draft: Draft): ValidationError[] {
   const { document } = draft;
   const { topology, wallets } = document;

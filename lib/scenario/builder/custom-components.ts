@@ -46,7 +46,10 @@ export function addExpectation(draft: Draft, expectation: CustomExpectation, at:
   if (addComponent(draft, "expectations", expectation, at)) draft.customExpectations.set(expectation.name, expectation);
 }
 
-/** Finds a method that would never run, so that the expectation would pass blindly. Scenarios aren't type-checked. */
+/**
+ * Finds a method of a custom check that would never be called, for example because of a typo. The check would then pass
+ * without testing anything. Scenario files run without a type check.
+ */
 function whyUnused(expectation: CustomExpectation): { readonly message: string; readonly hint: string } | undefined {
   const methodOf = (name: string): unknown => Reflect.get(expectation, name);
   for (const [name, typo] of [
@@ -81,7 +84,7 @@ export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void 
 
 const CALLS = { workloads: "withWorkload", expectations: "withExpectation" } as const;
 
-/** Adds a custom workload or expectation to the document. Returns false if any of its settings is refused. */
+/** Adds a custom workload or expectation to the scenario. Returns false if any of its settings is invalid. */
 function addComponent(
   draft: Draft,
   list: keyof typeof CALLS,

@@ -6,8 +6,8 @@ const { channels, blobRate, headroomPercent, blobSize, pipeline } = DataAvailabi
 /** Configures inscriptions and blobs: one inscription per channel, and blobs on all channels in turn. Needs an executor. */
 export class DataAvailabilityBuilder extends WorkloadBuilder {
   /**
-   * Sets the total number of channels. Despite its name, which comes from the Rust framework, `channelRate` sets no
-   * rate.
+   * Sets the total number of channels. Despite its name, which comes from the original Rust test framework,
+   * `channelRate` sets no rate.
    * @param count at least 1; 1 by default. `headroomPercent` adds more
    * @example .channelRate(2)
    */

@@ -22,7 +22,7 @@ import { CallLog, Part, type Site } from "./part.ts";
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-/** A mutable version of the document, which builder calls fill in. */
+/** A mutable version of the scenario's data, which builder calls fill in. */
 interface DraftDocument extends Mutable<WrittenDocument> {
   topology: Mutable<WrittenDocument["topology"]>;
   workloads: DraftComponent[];
@@ -35,7 +35,7 @@ export interface DraftComponent extends WrittenComponent {
   options: Record<string, Json>;
 }
 
-/** The state that all builders of a scenario share. A refused value leaves the document unchanged. */
+/** The state that all builders of a scenario share. An invalid value is reported and leaves the scenario unchanged. */
 export class Draft {
   readonly document: DraftDocument;
   readonly customWorkloads = new Map<string, WrittenWorkload>();
@@ -46,13 +46,13 @@ export class Draft {
   steps: Customs["steps"];
   readonly marks: Mutable<Marks> = { ...NO_MARKS };
   readonly log = new CallLog();
-  /** How a refusal refers to this plan. */
+  /** The name by which validation errors refer to this plan. */
   readonly #title: string;
 
   constructor(name: string) {
     this.#title = `the plan ${shown(name)}`;
     this.document = {
-      // A name that isn't a string is refused later, but the document must be cloneable until then.
+      // Convert the name to text. One that isn't a string is rejected later, but the data must be cloneable until then.
       name: asText(name),
       seed: null,
       durationMs: null,
@@ -73,7 +73,7 @@ export class Draft {
     return new Part(this.log, path, at);
   }
 
-  /** Returns the plan. It is marked as refused if a call was refused or `validationErrors` isn't empty. */
+  /** Returns the plan. It is marked as invalid if a builder call was rejected or `validationErrors` isn't empty. */
   finish(validationErrors: readonly ValidationError[]): WrittenPlan {
     const sources = new Sources(this.log.sites);
     const problems = [
@@ -95,7 +95,8 @@ export class Draft {
       },
     });
     if (problems.length === 0) return written;
-    // A workload that conflicts with the rest of the plan still has usable values, so its later checks can run too.
+    // A workload that only conflicts with the rest of the plan still has valid values, so don't exclude it from later
+    // checks.
     const unusable = validationErrors.filter(
       ({ code, path }) => !path.startsWith("workloads.") || code === "NR-PLAN-DUPLICATE",
     );

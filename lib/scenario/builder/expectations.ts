@@ -123,7 +123,7 @@ export function addLogRules(draft: Draft, patterns: LogPatterns, at: Site): void
     if (!(pattern instanceof RegExp)) {
       return part.refuse(`expectLog: ${key} is ${shown(pattern)}, not a regular expression`, hint);
     }
-    // With the flags g and y, a search would continue at its last position and skip matching lines.
+    // Drop the regex flags g and y, with which a search would continue at its last position and skip matching lines.
     rules.push({ pattern: pattern.source, flags: pattern.flags.replace(/[gy]/g, ""), must: key === "must", nodes });
   }
   if (rules.length === 0) part.refuse("expectLog was given no pattern", hint);
@@ -132,19 +132,22 @@ export function addLogRules(draft: Draft, patterns: LogPatterns, at: Site): void
 
 /** A predefined state that a run must reach. */
 export type SometimesState =
-  /** At least this many blocks at one height; `true` means two. */
+  /** The run must see a fork with at least this many blocks at one height; `true` means two. */
   | { readonly fork: number | true }
-  /** A node that is this many blocks behind the highest. */
+  /** The run must see a node that is this many blocks behind the highest node. */
   | { readonly nodeBehind: number }
-  /** A mempool with this many waiting transactions. */
+  /** The run must see a mempool with this many waiting transactions. */
   | { readonly mempool: number };
 
 const STATES = { fork: "fork", nodeBehind: "node-behind", mempool: "mempool" } as const;
 
-/** JavaScript counts every promise and list as true, whatever they hold. */
+/**
+ * Converts the result of a user's predicate to a boolean. Promises and empty lists need special care, because
+ * JavaScript treats them as true.
+ */
 function isReached(answer: unknown): boolean {
   if (!(answer instanceof Promise)) return Array.isArray(answer) ? answer.length > 0 : Boolean(answer);
-  // Nothing awaits the promise, and an unhandled rejection would end the run.
+  // Ignore the promise's result. Nothing awaits it, and an unhandled rejection would end the run.
   answer.catch(() => undefined);
   throw new TypeError("the function of sometimes returned a promise, but it can't be async");
 }

@@ -10,19 +10,19 @@ import type { Site } from "./part.ts";
 /** One value, or a minimum and a maximum. */
 type Range = number | readonly [least: number, most: number];
 
-/** The bounds within which `nomos-run explore` draws its plans. */
+/** The bounds within which `nomos-run explore` generates random variations of the scenario. */
 export interface ExploreOptions {
   /** The number of nodes; by default within two of the scenario's. */
   readonly nodes?: Range;
-  /** All layouts by default. */
+  /** The network layouts to try; all by default. */
   readonly layouts?: readonly Layout[];
   /** The stake of each node; by default 500 to 2,000, unless the scenario sets stakes. */
   readonly stakes?: Range;
   /** The factor for the rates of the scenario's traffic; 0.25 to 1.5 by default. */
   readonly load?: Range;
-  /** The kinds of fault; by default all that the backend and the nodes can take. */
+  /** The kinds of fault to try; by default all that the backend and the nodes support. */
   readonly faults?: readonly FaultMethod[];
-  /** The number of faults in a trial; by default 1 to 12 in the simulation, and 1 to 4 in real time. */
+  /** The number of faults in each generated run; by default 1 to 12 in the simulation, and 1 to 4 in real time. */
   readonly faultCount?: Range;
 }
 
@@ -37,7 +37,7 @@ const READERS: Readonly<Record<keyof ExploreOptions, (call: string, value: unkno
   faultCount: (call, value) => readRange(call, value, (end) => readWhole(call, end, 0, MOST_FAULTS)),
 };
 
-/** Adds the options of an `exploreWith` call to the draft. Each one replaces that of an earlier call. */
+/** Adds the options of an `exploreWith` call to the scenario. Each option replaces its value from an earlier call. */
 export function takeBounds(draft: Draft, options: ExploreOptions, at: Site): void {
   const part = draft.part("explore", at);
   const names = Object.keys(READERS) as (keyof ExploreOptions)[];

@@ -3,7 +3,10 @@ import { WorkloadBuilder } from "./workload-builder.ts";
 
 const { rate, channels, size } = InscriptionsOptionsSchema.entries;
 
-/** Configures messages in channels. They work with every kind of node that makes a chain. */
+/**
+ * Configures inscriptions, which are messages stored on the chain in channels. They work with every kind of blockchain
+ * node.
+ */
 export class InscriptionsBuilder extends WorkloadBuilder {
   /**
    * Sets the number of inscriptions per block over all channels.

@@ -8,7 +8,7 @@ import type { Site } from "./part.ts";
 
 /** A bug of your nodes that you already know. Copy `kind` and `where` from the violation in `run.json`. */
 export interface KnownBugOptions {
-  /** Says in one line what the node does wrong. */
+  /** A one-line description of what the node does wrong. */
   readonly title: string;
   /** The name of the check that detects the bug. */
   readonly expectation: ExpectationName;
@@ -79,7 +79,7 @@ function readCondition(call: string, value: unknown): Read<FieldCondition> {
   if (value === null || typeof value === "string" || typeof value === "boolean") return { value };
   if (typeof value === "number" && Number.isFinite(value)) return { value };
   if (value instanceof RegExp) {
-    // With the flags g and y, a search would continue at its last position.
+    // Drop the regex flags g and y, with which a search would continue at its last position.
     const pattern = new RegExp(value.source, value.flags.replace(/[gy]/g, ""));
     if (["q", "7"].every((text) => pattern.test(text)))
       return refusal(`${call}: ${value} matches nearly any text`, NARROW);

@@ -64,7 +64,7 @@ const CALL = "withKubernetes";
 const PLAIN = Object.keys(KubernetesSchema.entries).filter((key) => !/^(requests|runner)$|MiB$|Ms$/.test(key));
 const OPTIONS = [...PLAIN, "requests", "storage", "grace", "timeout", "runner"];
 
-/** Adds the options of a `withKubernetes` call to the draft. */
+/** Adds the options of a `withKubernetes` call to the scenario. */
 export function takeKubernetes(draft: Draft, at: Site, options: KubernetesOptions): void {
   const part = draft.part("kubernetes", at);
   const given = part.options(CALL, options as Record<string, unknown>, OPTIONS);

@@ -16,7 +16,7 @@ export interface Limits {
 
 const UNIT_MIB = { MiB: 1, GiB: 1_024 } as const;
 
-/** Converts limits to the plan's format. Returns undefined if they are refused. */
+/** Converts resource limits to the plan's format. Returns undefined if they are invalid. */
 export function takeLimits(part: Part, call: string, limits: Limits): NodeLimits | undefined {
   const isObject = part.options(call, limits, ["memory", "cpus"]) === limits;
   return isObject ? part.take(readLimits(call, limits)) : undefined;

@@ -23,7 +23,9 @@ export interface FailOptions extends RunCondition {
 
 const CONDITION_KEYS = ["nodeKind", "version", "backend", "profile"] as const;
 
-/** Gives each call its own path, so that a later call doesn't clear the refusal of an earlier one. */
+/**
+ * Returns a unique path for a call such as `tag` or `skip`, so that a later call doesn't clear an earlier one's error.
+ */
 function partOf(draft: Draft, at: Site): Part {
   return draft.part(`${MARKS_PATH}.${draft.log.problems.length}`, at);
 }
@@ -72,7 +74,10 @@ export function addNeeds(draft: Draft, needs: readonly (TestNeed | RunCondition)
   }
 }
 
-/** @param when the call's condition, if any. It is a list, so that passing `undefined` doesn't mean "always" */
+/**
+ * Marks a test as skipped or as expected to fail.
+ * @param when the call's condition, if any. It is a list, so that passing `undefined` doesn't mean "always"
+ */
 export function addMark(
   draft: Draft,
   call: "skip" | "fail",
@@ -141,7 +146,7 @@ export function checkMarks({ marks, customNodeKind }: Draft): ValidationError[] 
 
 /** Returns a scenario's line ranges. Each runs from a stack frame of `scenario` to the matching frame of `build`. */
 export function spansOf(begun: readonly Place[], build: () => unknown): LineSpan[] {
-  // Node 20 has no Map.groupBy, and must get far enough to be told that it is too old.
+  // Avoid Map.groupBy, which Node 20 lacks. This code must run there far enough to report that Node is too old.
   const ended = new Map<string, Place[]>();
   for (const place of callStack(build).toReversed()) getOrMake(ended, place.file, () => []).push(place);
   return begun.toReversed().map(({ file, line }) => {

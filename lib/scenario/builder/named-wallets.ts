@@ -12,7 +12,10 @@ export interface WalletOptions {
 
 const MAX_COPIES = 1_000;
 const MAX_NODE_NOTES = 20;
-/** A node's notes take part in the leader lottery, so they must stay small compared with its stake. */
+/**
+ * The limit on a note in a node's own wallet. Such notes count in the leader lottery, so they must stay small compared
+ * with the node's stake.
+ */
 const MAX_NODE_UNITS = 100_000_000;
 
 /** Sets the notes of each node's own wallet. */
@@ -26,7 +29,7 @@ export function setNodeWallets(draft: Draft, notes: readonly number[], at: Site)
   draft.document.wallets = { ...draft.document.wallets, ofNodes: [...notes] };
 }
 
-/** Adds a wallet that steps can use, or its copies. */
+/** Adds a named wallet that steps can use, or several copies of it. */
 export function addWallet(
   draft: Draft,
   name: string,

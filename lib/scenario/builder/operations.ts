@@ -32,29 +32,36 @@ function readNames(method: string, given: unknown, known?: readonly string[]): R
 
 /** The start time and node of an action. */
 export interface ActionOptions {
-  /** Its time, counted from the start of the drive. Without it, the action begins when all earlier ones are over. */
+  /**
+   * The start time, counted from the start of the workloads. Without it, the action begins when all earlier ones are
+   * over.
+   */
   readonly at?: Duration;
-  /** The name of the node that gets it; by default the first node. */
+  /** The name of the node that receives the request; by default the first node. */
   readonly node?: string;
 }
 
 /** The options of one operation. Each size defaults to the minimum for the operation's kind. */
 export interface OperationOptions extends ActionOptions {
-  /** What is wrong with an operation of the kind `wrong`. */
+  /** The defect to put into an invalid operation, which has the kind `wrong`. */
   readonly flaw?: Flaw;
   /** The channel operation that gets the flaw; by default every operation that can have this flaw. */
   readonly in?: "deposit" | "withdraw" | "move" | "configure";
-  /** Whether the invalid transaction is sent before its valid twin (the default) or while the twin is pending. */
+  /**
+   * Whether the invalid transaction is sent before its valid counterpart (the default) or while that one is pending.
+   */
   readonly order?: "before" | "after";
-  /** With `"gossip"`, the test peer sends the wrong transaction, instead of a client. */
+  /**
+   * With `"gossip"`, the test peer sends the invalid transaction over the peer protocol, instead of a client over HTTP.
+   */
   readonly by?: "gossip";
   /** The age of the notes or channel that the operation uses. With `"restarted"`, it waits for its node to restart. */
   readonly age?: "pending" | "included" | "final" | "restarted";
-  /** The number of its outputs, inputs, payments, messages, keys or notes. */
+  /** The number of the operation's outputs, inputs, payments, messages, keys or notes. */
   readonly count?: number;
-  /** The size of each of its messages. */
+  /** The size of each of the operation's messages, in bytes. */
   readonly bytes?: number;
-  /** The tokens of a `payment`. */
+  /** The number of tokens that an operation of the kind `payment` transfers. */
   readonly amount?: number;
   /** One of the workload's wallets, from 0 to 7; 0 by default. A wallet carries one operation at a time. */
   readonly wallet?: number;
@@ -62,7 +69,7 @@ export interface OperationOptions extends ActionOptions {
   readonly seed?: number;
 }
 
-/** The options of one odd request. */
+/** The options of one HTTP request with unusual values. */
 export interface OddRequestOptions extends ActionOptions {
   /** The field to change, such as `deposit.inputs`; by default the whole request. */
   readonly field?: string;
@@ -129,7 +136,7 @@ export function addAction(
   if (first.key in action) options["actions"] = [...earlier, action];
 }
 
-/** Configures transactions of every kind and size, and wrong ones. */
+/** Configures valid and invalid transactions of every kind and size. */
 export class OperationsBuilder extends WorkloadBuilder {
   /**
    * Adds one operation to a fixed list, which the workload sends in order instead of random operations. Each operation
@@ -166,7 +173,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Chooses what is wrong with the transactions of the kind `wrong`.
+   * Chooses the defects of the invalid transactions, which have the kind `wrong`.
    * @param flaws by default all that the chain can have
    * @example .kinds(["wrong"]).flaws(["no-fee"])
    */
@@ -185,7 +192,8 @@ export class OperationsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Lets the seed favour some kinds of operation and some nodes, and begins up to eight operations at once.
+   * Makes the load uneven: the seed favours some kinds of operation and some nodes, and up to eight operations begin at
+   * once.
    * @example .uneven()
    */
   uneven(): this {
@@ -208,7 +216,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   }
 }
 
-/** Configures odd requests to the nodes' routes. */
+/** Configures HTTP requests with unusual values to the nodes' routes. */
 export class OddRequestsBuilder extends WorkloadBuilder {
   /**
    * Adds one request to a fixed list, which the workload sends in order instead of random requests.

@@ -14,7 +14,7 @@ export class CallLog {
   readonly problems: Problem[] = [];
   /** Warnings about values that were accepted, by path in the plan. */
   readonly warnings = new Map<string, Problem>();
-  /** Paths of refused values. Checks must not rely on these parts. */
+  /** The paths of rejected values. Later checks must not rely on these parts of the plan. */
   readonly refused = new Set<string>();
 
   /** Returns true if a value was refused at `path` or below it. */
@@ -50,7 +50,9 @@ export class Part {
     else this.#log.sites.set(this.#path, this.#at);
   }
 
-  /** Returns the value that was read from an argument. If it was refused, records why and returns undefined. */
+  /**
+   * Returns the value that was read from an argument. If the argument was invalid, records why and returns undefined.
+   */
   take<T>(read: Read<T>): T | undefined {
     if ("refusal" in read) return this.refuse(read.refusal.message, read.refusal.hint, read.refusal.code);
     this.#log.refused.delete(this.#path);
@@ -60,7 +62,9 @@ export class Part {
     return read.value;
   }
 
-  /** Stores a value in `target[key]` and records the call's line. Records the problem instead if it was refused. */
+  /**
+   * Stores a value in `target[key]` and records the call's line. If the value is invalid, records the problem instead.
+   */
   set<Target, Key extends keyof Target & (string | number)>(target: Target, key: Key, read: Read<Target[Key]>): void {
     const value = this.child(key).take(read);
     if (value !== undefined) target[key] = value;
@@ -71,14 +75,17 @@ export class Part {
     this.#log.problems.push({ code, message, hint, ...(this.#at !== undefined && { at: this.#at }) });
   }
 
-  /** Lets the checks that need this part run again, or keeps them from running. Recorded problems stay. */
+  /**
+   * Marks this part of the plan as invalid or valid, which turns the checks that depend on it off or on. Recorded
+   * problems stay.
+   */
   setRefused(isRefused: boolean): void {
     const { refused } = this.#log;
     for (const path of refused) if (path === this.#path || path.startsWith(`${this.#path}.`)) refused.delete(path);
     if (isRefused) refused.add(this.#path);
   }
 
-  /** Forgets a refused item of a list, so that the next item can take its path. Recorded problems stay. */
+  /** Forgets an invalid item of a list, so that the next item can take its index. The problems recorded for it stay. */
   vacate(): void {
     this.setRefused(false);
     for (const path of this.#log.sites.keys()) if (path.startsWith(`${this.#path}.`)) this.#log.sites.delete(path);

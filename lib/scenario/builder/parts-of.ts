@@ -40,7 +40,7 @@ export function borrowedSettings(document: WrittenDocument): Partial<WrittenDocu
   return Object.fromEntries(Object.entries(document).filter(([key, value]) => !OWN.includes(key) && isSet(value)));
 }
 
-/** Copies another scenario's custom code and supporting settings, such as its tasks, into the draft. */
+/** Copies another scenario's custom code and supporting settings, such as its tasks, into this scenario. */
 export function takePartsOf(draft: Draft, other: WrittenPlan, options: PartOptions, at: Site): void {
   const part = draft.part("partsOf", at);
   if (!isWrittenPlan(other))

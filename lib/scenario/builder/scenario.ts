@@ -277,7 +277,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Prepares the network for `testPeer` in steps, and adds the check `test-peer`.
+   * Prepares the network so that steps can use `testPeer`, a fake peer that sends invalid blocks. Adds the check
+   * `test-peer`.
    * @example .allowTestPeer()
    */
   allowTestPeer(): this {
@@ -533,7 +534,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Lets known bugs fail the run like new ones, as `--fail-on-known-bugs` does.
+   * Makes known bugs fail the run like new ones, as `--fail-on-known-bugs` does.
    * @example .failOnKnownBugs()
    */
   failOnKnownBugs(): this {
@@ -683,8 +684,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Keeps the real proofs of real nodes, even in a search or with `--proofs dev`. A scenario needs them if an app makes
-   * its own proofs.
+   * Makes real nodes use real proofs instead of cheap development proofs, even in a search or with `--proofs dev`. A
+   * scenario needs real proofs if an app makes its own.
    * @example .realProofs()
    */
   realProofs(): this {

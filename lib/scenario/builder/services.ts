@@ -22,12 +22,12 @@ const OPTIONS = [
   "startedBySteps",
 ] as const;
 
-/** The name becomes a host name, and part of the names of Kubernetes objects. */
+/** Matches a valid service name. The name becomes a host name, and part of the names of Kubernetes objects. */
 const NAME = /^[a-z]([a-z0-9-]{0,18}[a-z0-9])?$/;
-/** Nodes and the run's own helpers have these names. */
+/** The names that a service can't have, because nodes and the run's own helpers use them. */
 const TAKEN = /^((validator|executor)-\d+|check|sender|receiver|runner)$/;
 
-/** Adds a service. Its plain settings go into the plan, and the rest stays with the scenario's code. */
+/** Adds a service. Its JSON settings go into the plan, and its functions stay with the scenario's code. */
 export function addService(draft: Draft, name: string, options: ServiceOptions, at: Site): void {
   const call = `service(${shown(name)})`;
   const part = draft.part("services", at).child(asText(name));

@@ -6,7 +6,9 @@ import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../.
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
-/** Sets a scenario's steps. They are a custom workload, because only the scenario's file has them. */
+/**
+ * Sets a scenario's steps. They are stored as a custom workload, because their code exists only in the scenario file.
+ */
 export function setSteps(draft: Draft, steps: unknown, at: Site): void {
   const part = draft.part(`workloads.${STEPS}`, at);
   if (typeof steps !== "function") {
@@ -39,7 +41,7 @@ export function allowFaults(draft: Draft, methods: readonly FaultMethod[], at: S
   part.wrote();
 }
 
-/** Without the expectation `steps`, a run would pass although a step has failed. */
+/** Rejects a scenario with steps that disables the check `steps`, because its run would pass even if a step failed. */
 export function checkStepsJudged({ document, steps }: Draft): ValidationError[] {
   if (!steps) return [];
   const code = "NR-PLAN-EXPECTATION";

@@ -4,13 +4,13 @@ import { PEER_CASES, type PeerCase } from "../../workloads/peer/cases.ts";
 import { type ActionOptions, addAction, OF_PLACES, oneOf } from "./operations.ts";
 import { WorkloadBuilder } from "./workload-builder.ts";
 
-/** The options of one case of the test peer. */
+/** The options of one test case of the test peer, a fake peer that sends invalid blocks. */
 export interface PeerCaseOptions extends ActionOptions {
   /** How the block reaches the node. The default is gossip, if the case supports gossip. */
   readonly by?: "gossip" | "download";
 }
 
-/** Chooses the cases of the test peer. */
+/** Chooses the test cases of the test peer, a fake peer that sends invalid blocks. */
 export class TestPeerBuilder extends WorkloadBuilder {
   /**
    * Adds one case to run. If you call `send`, the peer runs only the cases that you add, in that order.

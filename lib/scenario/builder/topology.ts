@@ -194,7 +194,7 @@ export class TopologyBuilder {
   }
 }
 
-/** Returns `read`, or a refusal if `index` can't be the index of a node. */
+/** Returns `read`, or a validation error if `index` can't be the index of a node. */
 function forNode<T>(call: string, index: unknown, read: Read<T>): Read<T> {
   const position = readWhole(`${call}(${shown(index)}, ...)`, index, 0, MAX_NODES - 1);
   return "refusal" in position ? position : read;

@@ -18,7 +18,7 @@ import { setExpectation } from "./expectations.ts";
 import type { Part, Site } from "./part.ts";
 import { WorkloadBuilder } from "./workload-builder.ts";
 
-/** A part of the drive with its own rate. Needs either `rate` or `ratePerSecond`. */
+/** A period of the run with its own transaction rate. Needs either `rate` or `ratePerSecond`. */
 export interface Stage {
   /** How long the stage lasts. */
   readonly for: Duration;
@@ -32,9 +32,9 @@ export interface Stage {
 
 /** The destinations of transfers, in percent. */
 export interface TransferShares {
-  /** The share that goes back to the sender. */
+  /** The percentage of transfers that go back to the sender. */
   readonly self?: number;
-  /** The share that goes to another wallet. */
+  /** The percentage of transfers that go to another wallet. */
   readonly others?: number;
 }
 
@@ -48,11 +48,11 @@ export interface GroupShares extends TransferShares {
 export interface InvalidShare {
   /** The share of all transactions that are invalid. */
   readonly percent: number;
-  /** What is wrong with them; all kinds by default. */
+  /** The kinds of invalid transaction to send; all kinds by default. */
   readonly kinds?: readonly InvalidKind[];
 }
 
-/** The limit that `findLimit` searches for. */
+/** Defines the highest sustainable transaction rate, which `findLimit` searches for. */
 export interface LimitOfRate {
   /** Share of the transactions that must be included in time, in percent: 1 to 99.9. */
   readonly percentile: number;
@@ -68,7 +68,7 @@ export interface LimitOfRate {
   readonly precision?: number;
   /** Probability that the limit lies in that interval: 0.5 to 0.999; 0.95 by default. */
   readonly confidence?: number;
-  /** Time at a new rate before transactions count; `within / precision` by default. */
+  /** The warm-up time at each new rate, before its transactions count; `within / precision` by default. */
   readonly warmUp?: Duration;
   /** Fails the run if the limit is below this rate. By default, any limit passes. */
   readonly atLeast?: number;
@@ -93,7 +93,7 @@ const { rate, users } = TransactionsOptionsSchema.entries;
  * regardless of how fast the chain responds.
  */
 export class TransactionsBuilder extends WorkloadBuilder {
-  /** The name of the method that set the load. */
+  /** The name of the builder method that set the transaction rate. */
   #loadSetBy: string | undefined;
 
   /**
@@ -235,7 +235,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
     return this;
   }
 
-  /** Returns true if `method` may set the load. Refuses the call if another method has already set it. */
+  /** Returns true if `method` may set the transaction rate. Rejects the call if another method has already set it. */
   #claimLoad(method: string, at: Site): boolean {
     this.#loadSetBy ??= method;
     if (this.#loadSetBy === method) return true;

@@ -76,7 +76,7 @@ interface Rule {
 function rulesOf(schema: object): readonly Rule[] {
   const rule = schema as Rule;
   if (rule.wrapped) return rulesOf(rule.wrapped);
-  // A pipe's first item is its base schema.
+  // The first item of a valibot pipe is the schema itself, so skip it to avoid endless recursion.
   return rule.pipe ? rule.pipe.flatMap((part) => (part === schema ? [] : rulesOf(part))) : [rule];
 }
 

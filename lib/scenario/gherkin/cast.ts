@@ -5,10 +5,10 @@ import type { ScenarioBuilder } from "../builder/scenario.ts";
 import type { Sentence } from "./parse.ts";
 import { type Given, wrongSentence } from "./sentence.ts";
 
-/** What a scenario needs of a run. */
+/** A node kind or backend that a Gherkin scenario requires. */
 export type Need = "logos" | "local" | "compose" | "k8s";
 
-/** The wallets that each `logos` node has, by the endings of their names in features. */
+/** The wallets that each `logos` node has, by the suffixes of their names in feature files. */
 export const NODE_WALLETS = { FUNDING: "wallet", VOUCHER_MASTER: "stakeWallet", BLEND_ZK: "blendWallet" } as const;
 
 /** A wallet that a feature names, and the node that it belongs to. */
@@ -17,7 +17,7 @@ export type WalletRole = { readonly node: string } & (
   | { readonly own: (typeof NODE_WALLETS)[keyof typeof NODE_WALLETS] }
 );
 
-/** A value, and the `file:line` of the sentence that set it. */
+/** A value, and the `file:line` of the Gherkin step that set it. */
 export interface Sited<Value> {
   readonly value: Value;
   readonly at: string;
@@ -28,7 +28,7 @@ export interface Notes {
   readonly value: number;
 }
 
-/** The settings with which sentences start nodes from now on. */
+/** The settings for the nodes that later Gherkin steps start. */
 interface StartRules {
   downloads: boolean;
   onlineSeconds: number | undefined;
@@ -37,8 +37,8 @@ interface StartRules {
 }
 
 /**
- * Everything that a scenario's sentences have declared so far. Nodes and wallets are planned before any step runs, so a
- * scenario takes two passes: the first fills this `Cast`, and the second runs the steps on a `Stage`.
+ * Everything that a scenario's Gherkin steps have declared so far. Nodes and wallets are planned before any step runs,
+ * so a scenario takes two passes: the first fills this `Cast`, and the second runs the steps on a `Stage`.
  */
 export class Cast {
   readonly needs = new Set<Need>();
@@ -49,30 +49,33 @@ export class Cast {
   /** The number of nodes that have stake and that are Blend providers by default. */
   capacity: Sited<number> | undefined;
   providers: Sited<number> | undefined;
-  /** True if a sentence needs Blend even without providers. */
+  /** True if a Gherkin step needs the Blend mix network even if no node is a provider. */
   usesBlend = false;
   slotSeconds: Sited<number> | undefined;
   k: Sited<number> | undefined;
   readonly slotCoefficient = { numerator: 1, denominator: 10 };
-  /** The active slot coefficient. Set once a sentence has changed its numerator or denominator. */
+  /** The active slot coefficient. Set once a Gherkin step has changed its numerator or denominator. */
   f: Sited<number> | undefined;
-  /** The patch of each node at its first start, by its position. */
+  /** The configuration patch of each node at its first start, by the node's index. */
   readonly patches = new Map<number, Sited<JsonObject>>();
   deploymentPatch: JsonObject = {};
   hasGenesisTime = false;
   readonly accounts = new Map<number, Sited<Notes>>();
   sponsor: Sited<Notes> | undefined;
-  /** True if a sentence sends a transaction that belongs to no wallet. */
+  /** True if a Gherkin step sends a transaction that belongs to no wallet. */
   hasStranger = false;
   readonly wallets = new Map<string, WalletRole>();
-  /** The group of each node, whose majority decides what a wallet holds. */
+  /** The group that each node belongs to. A wallet's balance is read at the tip that most nodes of its group share. */
   readonly groups = new Map<string, string>();
   readonly aliases = new Set<string>();
-  /** The nodes that each snapshot has. */
+  /** The nodes whose state each snapshot contains. */
   readonly snapshots = new Map<string, readonly string[]>();
   snapshotAtStop: string | undefined;
   readonly starts: StartRules = { downloads: false, onlineSeconds: undefined, patch: undefined, from: undefined };
-  /** The parts of a timed run that the sentences have named. A timed run has no steps. */
+  /**
+   * The parts of a timed run that the feature has specified. A timed run sends load for a fixed duration instead of
+   * executing steps.
+   */
   readonly timedRun = new Set<"topology" | "duration" | "run">();
   hasGasRecord = false;
   drainsNodes = false;
@@ -85,12 +88,15 @@ export class Cast {
     this.#scenario = scenario;
   }
 
-  /** The `file:line` of the present sentence. */
+  /** The `file:line` of the Gherkin step that is being read. */
   get at(): string {
     return `${this.#sentence?.place.file}:${this.#sentence?.place.line}`;
   }
 
-  /** Checks the names in a sentence, and calls `read`. Refuses a table or doc string that the phrase didn't use. */
+  /**
+   * Checks the names in a Gherkin step, and calls `read`. Rejects a table or doc string that the step definition didn't
+   * use.
+   */
   read<T>(sentence: Sentence, given: readonly Given[], read: () => T): T {
     this.#sentence = sentence;
     this.#isArgumentTaken = false;
@@ -107,7 +113,7 @@ export class Cast {
     else if (type === "alias") this.aliases.add(name);
   }
 
-  /** Calls the builder. Problems of the call get the line of the present sentence. */
+  /** Calls the scenario builder, and attributes any problem to the line of the current Gherkin step. */
   build(call: (scenario: ScenarioBuilder) => unknown): void {
     atSite(this.at, () => call(this.#scenario));
   }
@@ -116,7 +122,7 @@ export class Cast {
     return { value, at: this.at };
   }
 
-  /** Refuses a sentence that changes the genesis or the shared settings after a node has started. */
+  /** Rejects a Gherkin step that changes the genesis or the shared settings after a node has started. */
   checkUnstarted(): void {
     if (this.nodes.length === 0) return;
     throw wrongSentence(
@@ -135,7 +141,7 @@ export class Cast {
     return role;
   }
 
-  /** Refuses a node's own wallet, whose notes only the node may choose. */
+  /** Returns the name of a user's wallet. Rejects a node's own wallet, because only the node may choose its notes. */
   userWallet(name: string): string {
     if ("account" in this.wallet(name)) return name;
     throw wrongSentence(`${name} is a node's own wallet, but this phrase needs a user's`, "Name a wallet of a table.");
@@ -154,7 +160,7 @@ export class Cast {
     return { table: this.#sentence?.table, docString: this.#sentence?.docString };
   }
 
-  /** Returns the rows of the sentence's table. @param unique the columns in which no value may repeat */
+  /** Returns the rows of the current Gherkin step's data table. */
   table<const Column extends string>(
     columns: readonly Column[],
     unique: readonly NoInfer<Column>[] = [],
@@ -178,7 +184,7 @@ export function isKey(text: string): boolean {
   return /^[0-9a-f]{64}$/i.test(text);
 }
 
-/** Refuses a name that no earlier sentence has given. */
+/** Rejects a name that no earlier Gherkin step has defined. */
 export function known(what: string, name: string, names: readonly string[]): string {
   if (names.includes(name)) return name;
   const hint = names.length > 0 ? nearestOrAll(name, names) : `No earlier sentence has named a ${what}.`;

@@ -28,7 +28,7 @@ import { UNSUPPORTED_PHRASES } from "./phrases/unsupported.ts";
 import { WALLET_PHRASES } from "./phrases/wallets.ts";
 import { type Given, wrongSentence } from "./sentence.ts";
 
-/** The phrases of the node's own feature files, by subject. */
+/** The step definitions (phrases) for the node's own feature files, by subject. */
 export const PHRASES: Readonly<Record<string, readonly Phrase[]>> = {
   Settings: SETTING_PHRASES,
   Nodes: NODE_PHRASES,
@@ -46,9 +46,9 @@ export const PHRASES: Readonly<Record<string, readonly Phrase[]>> = {
 /** The parameters that are names in quotes. They match as `{string}` does, and are checked before the run. */
 const NAMES = ["node", "wallet", "recipient", "transaction", "alias"];
 const QUOTED = [/"(?:[^"\\]|\\.)*"/, /'(?:[^'\\]|\\.)*'/];
-/** A keyword of any language has at most this many words. */
+/** A Gherkin keyword has at most this many words in any language. */
 const KEYWORD_WORDS = 3;
-/** A sentence is taken for a mistyped phrase if it differs in at most this share of the phrase's letters. */
+/** A Gherkin step counts as a typo of a known phrase if it differs in at most this share of the phrase's letters. */
 const TYPO_SHARE = 0.2;
 
 export interface Match {
@@ -56,14 +56,14 @@ export interface Match {
   readonly given: readonly Given[];
 }
 
-/** Finds the phrase of a sentence. The user's own phrases come before the built-in ones. */
+/** Finds the step definition (phrase) for a Gherkin step. The user's own definitions come before the built-in ones. */
 export class Glossary {
   readonly #registry = new ParameterTypeRegistry();
   readonly #groups: readonly (readonly { phrase: Phrase; expression: CucumberExpression }[])[];
   readonly #home: string;
 
   /**
-   * @param home the file that has the user's phrases, or should have them
+   * @param home the file that has the user's step definitions, or should have them
    * @throws CodedError NR-FEATURE-PHRASE
    */
   constructor(own: Phrases, home: string) {
@@ -83,7 +83,10 @@ export class Glossary {
     this.#groups = [users.map(compiled), Object.values(PHRASES).flat().map(compiled)];
   }
 
-  /** Returns the phrases that match a sentence. Several matches mean that the user's phrases are ambiguous. */
+  /**
+   * Returns the step definitions that match a Gherkin step. Several matches mean that the user's definitions are
+   * ambiguous.
+   */
   matches(text: string): readonly Match[] {
     for (const group of this.#groups) {
       const found = group.flatMap(({ phrase, expression }) => {
@@ -99,20 +102,20 @@ export class Glossary {
     return [];
   }
 
-  /** Returns the expressions of all phrases by subject. */
+  /** Returns the Cucumber expressions of all step definitions, by subject. */
   subjects(): Readonly<Record<string, readonly string[]>> {
     const own = (this.#groups[0] ?? []).map(({ phrase }) => phrase);
     const all = Object.entries({ ...(own.length > 0 && { "Your own": own }), ...PHRASES });
     return Object.fromEntries(all.map(([subject, phrases]) => [subject, phrases.map(({ text }) => text)]));
   }
 
-  /** Returns true if a line is a known sentence, with or without a keyword. */
+  /** Returns true if a line is a known Gherkin step, with or without its keyword. */
   knowsLine(line: string): boolean {
     // Replace placeholders with a digit, which matches both a number and a quoted string.
     return [line, line.replace(PLACEHOLDER, "1")].flatMap(sentencesIn).some((text) => this.matches(text).length > 0);
   }
 
-  /** Returns true if one of these lines differs from a known sentence by only a few letters. */
+  /** Returns true if one of these lines differs from a known Gherkin step by only a few letters. */
   nearlyKnows(lines: readonly string[]): boolean {
     const phrases = this.#groups.flat().map(({ phrase }) => wordingOf(phrase.text));
     const isNear = (text: string, phrase: string) => {
@@ -123,7 +126,7 @@ export class Glossary {
     return sentences.some((text) => phrases.some((phrase) => isNear(text, phrase)));
   }
 
-  /** Returns the hint for an unknown sentence: the nearest phrase, and a definition to paste. */
+  /** Returns the hint for an unknown Gherkin step: the closest known phrase, and a step definition to paste. */
   adviceFor({ text, table, docString }: Sentence): Pick<Problem, "hint" | "toPaste"> {
     const [generated] = new CucumberExpressionGenerator(() => this.#registry.parameterTypes).generateExpressions(text);
     const source = generated?.source ?? text;
@@ -145,13 +148,13 @@ export class Glossary {
   }
 }
 
-/** Returns the sentences that a line may hold, with a keyword of any length or none. */
+/** Returns the texts that a line may have as a Gherkin step, assuming a keyword of any length or none. */
 function sentencesIn(line: string): string[] {
   const words = line.trim().split(/\s+/);
   return words.slice(0, KEYWORD_WORDS + 1).map((_, i) => words.slice(i).join(" "));
 }
 
-/** Reduces a sentence or a phrase to its fixed words. Each value or parameter becomes `_`. */
+/** Reduces a Gherkin step or a Cucumber expression to its fixed words. Each value or parameter becomes `_`. */
 function wordingOf(text: string): string {
   return text.toLowerCase().replace(/["“][^"”]*["”]|'[^']*'|\{\w*\}|<[^>]*>|\b\d+\b/g, "_");
 }
@@ -180,7 +183,7 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
           const result = plan(scenario, ...values);
           const promised = result instanceof Promise ? stateOf(result) : undefined;
           checkWritten(text, promised?.replaceAll("'", "") ?? result, wrongSentence);
-          // An async function that returns a settled promise also looks pending, although it has done its work.
+          // Accept an async function that has no `await`. Its promise can look pending, although it has done its work.
           const onlyReturns = plan.constructor.name === "AsyncFunction" && !/\bawait\b/.test(String(plan));
           if (promised === "<pending>" && !onlyReturns) {
             const message = "a phrase's plan function can't use await, because the scenario is built synchronously";

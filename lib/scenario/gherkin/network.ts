@@ -2,22 +2,25 @@ import { atSite } from "../../plan/call-site.ts";
 import type { ScenarioBuilder } from "../builder/scenario.ts";
 import type { Cast, Notes, Sited } from "./cast.ts";
 
-/** The names of the wallets that no sentence names. */
+/** The names of the wallets that are created implicitly, without a Gherkin step that names them. */
 export const SPONSOR = "fee-sponsor";
 export const STRANGER = "stranger";
 
-/** Blend falls back to plain gossip with fewer providers. */
+/** With fewer providers than this, the Blend mix network falls back to plain gossip. */
 const LEAST_PROVIDERS = 2;
-/** Each wait of a feature has its own deadline, and some are close to an hour. */
+/**
+ * The time limit for a whole scenario. It is generous, because each wait has its own deadline, some close to an hour.
+ */
 const STEPS_LIMIT = "6h";
 
-/** The notes of each node's own wallet in the node's tests, and the note with which each leads there. */
+/** The values of the notes that each node has in the node's own tests: one for fees, and one as its stake. */
 const FEE_NOTE = 10_000;
 const LEADER_NOTE = 100_000;
 
-/** Adds the nodes, the providers and the wallets that the sentences have named. */
+/** Adds the nodes, Blend providers and wallets that the Gherkin steps have named. */
 export function setNetwork(scenario: ScenarioBuilder, cast: Cast): void {
-  // A timed run keeps our defaults: the slow chain of the node's own tests makes too few blocks to judge liveness.
+  // A run with a fixed duration keeps nomos-run's defaults, because the slow chain of the node's own tests makes too
+  // few blocks to check liveness.
   const hasSteps = cast.timedRun.size === 0;
   if (hasSteps) setCluster(scenario, cast);
   const { slotSeconds, k, f } = cast;
@@ -44,15 +47,15 @@ function setCluster(scenario: ScenarioBuilder, cast: Cast): void {
   const topology = scenario.topology();
   atSite(undefined, () => {
     topology.slotDuration("1s").securityParam(20).activeSlotCoeff(0.1);
-    // The genesis of those tests has no stake for nodes beyond the capacity.
+    // In the node's own tests, nodes beyond the declared cluster capacity have no stake, so give them the minimum.
     for (let index = capacity; index < cast.nodes.length; index++) topology.stake(index, 1);
-    // Our providers lock their stake, so add a leader note to the wallet for the sentences that drain a node.
+    // Our Blend providers lock their stake, so give the wallet an extra note of that size if a step drains a node.
     scenario.nodeWallets(cast.drainsNodes ? [FEE_NOTE, LEADER_NOTE] : [FEE_NOTE]).withRunDuration(STEPS_LIMIT);
   });
   atSite(cast.capacity?.at, () => topology.validators(Math.max(capacity, cast.nodes.length)).startedBySteps());
 }
 
-/** Returns the number of nodes, from the first on, that the genesis declares as providers. */
+/** Returns the number of nodes, counted from the first, that the genesis declares as Blend providers. */
 export function providersOf({ providers, capacity }: Cast): number {
   return providers?.value ?? (capacity && capacity.value >= LEAST_PROVIDERS ? capacity.value : 0);
 }

@@ -4,19 +4,24 @@ import type { KnownTransaction } from "../../workloads/steps/wallets/transaction
 import type { StepWallet } from "../../workloads/steps/wallets/wallet.ts";
 import type { ScenarioBuilder } from "../builder/scenario.ts";
 
-/** The first argument of a phrase: all that steps get, and the things that the feature has named. */
+/**
+ * The first argument of a step definition: all that scripted steps get, plus the nodes, wallets and transactions that
+ * the feature has named.
+ */
 export interface FeatureWorld extends Steps {
-  /** Returns the node that a sentence has started under this name. */
+  /** Returns the node that a Gherkin step has started under this name. */
   readonly node: (name: string) => StepNode;
-  /** Returns the wallet that a sentence has named. */
+  /** Returns the wallet that a Gherkin step has given this name. */
   readonly wallet: (name: string) => StepWallet;
-  /** The transactions that sentences have named. If your phrase has an `{alias}`, add its transaction to this map. */
+  /**
+   * The transactions that Gherkin steps have named. If your phrase has an `{alias}`, add its transaction to this map.
+   */
   readonly transactions: Map<string, KnownTransaction>;
-  /** A map in which your phrases can keep values for later sentences. The map is empty at the start of each run. */
+  /** A map in which your phrases can keep values for later Gherkin steps. The map is empty at the start of each run. */
   readonly memory: Map<string, unknown>;
 }
 
-/** The table under a sentence. It is the last argument of the phrase, as a doc string is. */
+/** The data table under a Gherkin step. It is passed as the phrase's last argument, as a doc string is. */
 export interface FeatureTable {
   /** Returns all rows, with the header. */
   raw(): string[][];
@@ -26,13 +31,13 @@ export interface FeatureTable {
   hashes(): Record<string, string>[];
 }
 
-/** A phrase that changes the plan, acts on the network, or both. */
+/** A step definition (phrase) that changes the plan, acts on the network, or both. */
 export interface PhraseDefinition {
   /** Runs before anything starts. `{node}`, `{wallet}` and `{transaction}` are passed as names, not as objects. */
   readonly plan?: (scenario: ScenarioBuilder, ...values: never[]) => unknown;
-  /** Runs when the scenario reaches the sentence. */
+  /** Runs when the scenario reaches the matching Gherkin step. */
   readonly run?: (world: FeatureWorld, ...values: never[]) => unknown;
 }
 
-/** Your own phrases, by their Cucumber expressions. A function is short for `{ run }`. */
+/** Your own step definitions (phrases), by their Cucumber expressions. A function is short for `{ run }`. */
 export type Phrases = Readonly<Record<string, PhraseDefinition | NonNullable<PhraseDefinition["run"]>>>;

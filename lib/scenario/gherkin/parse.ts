@@ -7,7 +7,7 @@ import { RefusedPlan } from "../../plan/written.ts";
 
 /** A step of a feature file. */
 export interface Sentence {
-  /** Such as `Given `. */
+  /** The step's Gherkin keyword, such as `Given `. */
   readonly keyword: string;
   readonly text: string;
   readonly place: Place;
@@ -18,7 +18,7 @@ export interface Sentence {
 /** A scenario with its background, or one example of an outline. */
 export interface FeatureScenario {
   readonly title: string;
-  /** The name of the rule that it belongs to. */
+  /** The name of the Gherkin `Rule` that the scenario belongs to. */
   readonly rule: string | undefined;
   /** The tags, each with its leading `@`. */
   readonly tags: readonly string[];
@@ -52,7 +52,7 @@ export const PLACEHOLDER = /<([^<>]+)>/g;
 export interface Feature {
   readonly scenarios: readonly FeatureScenario[];
   readonly prose: readonly Prose[];
-  /** The table cells and columns that would reach no step. */
+  /** The cells and columns of example tables whose values no step would use. */
   readonly lostCells: readonly Unread[];
   /** The lines of outlines that have no example, and so would never run. */
   readonly idleOutlines: readonly number[];
@@ -140,7 +140,8 @@ function lostColumns({ name, steps, examples }: Scenario): Unread[] {
     const twice = columns.find((column, i) => columns.indexOf(column) < i);
     if (tableHeader && twice)
       return { line: tableHeader.location.line, message: `two columns are named ${twice}`, hint: "Rename one." };
-    // Report only the combination. An unused column alone may be a remark, and angle brackets alone may be text.
+    // Report an unused column only together with an unfilled placeholder. Alone, the column may be a remark, and the
+    // angle brackets may be plain text.
     const unused = columns.find((one) => !name.includes(`<${one}>`) && !uses.some(({ column }) => column === one));
     const unfilled = uses.find(({ column }) => !columns.includes(column));
     if (!unused || !unfilled) return [];

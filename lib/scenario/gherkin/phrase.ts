@@ -4,23 +4,24 @@ import type { Cast } from "./cast.ts";
 import { type Given, wrongSentence } from "./sentence.ts";
 import type { Holder, Stage } from "./stage.ts";
 
-/** The work of a sentence during the run. */
+/** The action that a Gherkin step performs during the run. */
 export type Action = (stage: Stage) => Promise<unknown>;
 
-/** A kind of sentence. */
+/** A step definition, which handles all Gherkin steps that match its expression. */
 export interface Phrase {
-  /** Its Cucumber expression. */
+  /** The Cucumber expression that Gherkin steps are matched against. */
   readonly text: string;
   /** Set if this phrase is unsupported. The text completes "the scenario is skipped, because ...". */
   readonly skips?: string;
   /**
-   * Adds what a sentence declares to the cast, before anything starts. Returns its work, if it has any.
+   * Records the nodes and wallets that a Gherkin step declares, before anything starts. Returns the step's action, if
+   * it has one.
    * @throws CodedError NR-FEATURE-SENTENCE
    */
   read(cast: Cast, given: readonly Given[]): Action | undefined;
 }
 
-/** The values of parameters while a scenario is planned. */
+/** The values of a Gherkin step's parameters while the scenario is planned. */
 interface Written {
   int: number;
   string: string;
@@ -31,7 +32,7 @@ interface Written {
   alias: string;
 }
 
-/** The values of parameters during the run. */
+/** The values of a Gherkin step's parameters during the run. */
 interface Found extends Omit<Written, "node" | "wallet" | "transaction"> {
   node: StepNode;
   wallet: Holder;
@@ -42,7 +43,7 @@ type Values<Text, Types> = Text extends `${string}{${infer Type}}${infer Rest}`
   ? [Types[Type & keyof Types], ...Values<Rest, Types>]
   : [];
 
-/** Defines a phrase that declares something, or whose work depends on what was declared before it. */
+/** Defines a Gherkin step that declares something, or whose action depends on what was declared before it. */
 export function planning<const Text extends string>(
   text: Text,
   read: (cast: Cast, ...values: Values<Text, Written>) => Action | void,
@@ -50,7 +51,7 @@ export function planning<const Text extends string>(
   return { text, read: (cast, given) => read(cast, ...(written(given) as Values<Text, Written>)) ?? undefined };
 }
 
-/** Defines a phrase that only acts on the network. */
+/** Defines a Gherkin step that only acts on the network. */
 export function acting<const Text extends string>(
   text: Text,
   act: (stage: Stage, ...values: Values<Text, Found>) => Promise<unknown>,
@@ -64,7 +65,7 @@ export function acting<const Text extends string>(
   };
 }
 
-/** Marks phrases that only `logos` nodes can honour. */
+/** Marks step definitions that work only with `logos` nodes. */
 export function onLogos(...phrases: readonly Phrase[]): Phrase[] {
   return phrases.map((phrase) => ({
     text: phrase.text,
@@ -75,7 +76,7 @@ export function onLogos(...phrases: readonly Phrase[]): Phrase[] {
   }));
 }
 
-/** Defines a phrase that no run can honour. */
+/** Defines a Gherkin step that nomos-run doesn't support. Scenarios that use it are skipped. */
 export function skipping(text: string, skips: string): Phrase {
   return { text, skips, read: () => undefined };
 }
@@ -91,7 +92,7 @@ export function whole(what: string, value: string | number): number {
 export function checkExact(text: string): void {
   const digitsOf = (number: string) => number.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
   const value = Number(text);
-  // JavaScript prints only the first digits of a large whole number.
+  // Compare whole numbers as BigInt, because JavaScript prints only the first digits of a large one.
   if (digitsOf(text) === digitsOf(String(/^[+-]?\d+$/.test(text) && Number.isInteger(value) ? BigInt(value) : value)))
     return;
   const hint = "Use fewer digits. Your own phrase gets the exact value with {biginteger} or {bigdecimal}.";

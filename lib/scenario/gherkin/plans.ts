@@ -12,13 +12,15 @@ import { type Feature, type FeatureScenario, parseFeature, type Sentence } from 
 import type { Action } from "./phrase.ts";
 import { Stage } from "./stage.ts";
 
-/** A plan's name has at most 63 characters, and a number may follow. */
+/**
+ * The longest name that is derived from a title. A plan's name has at most 63 characters, and a number may be appended.
+ */
 const LONGEST_NAME = 58;
 const CODE = "NR-FEATURE-SENTENCE";
 
 /**
- * Turns each scenario of a feature file into a plan, by a name that follows from its title. A scenario with a wrong
- * sentence becomes a refused plan, so that the others stay usable.
+ * Turns each scenario of a feature file into a plan, keyed by a name that is derived from its title. A scenario with an
+ * invalid step becomes a plan that fails when selected, so that the others stay usable.
  * @throws RefusedPlan if the file as a whole is wrong
  */
 export function featurePlans(file: string, text: string, glossary: Glossary): ReadonlyMap<string, WrittenPlan> {
@@ -35,11 +37,11 @@ export function featurePlans(file: string, text: string, glossary: Glossary): Re
   return plans;
 }
 
-/** Returns true if a file has no known sentence, not even a mistyped one, as the features of other tools have. */
+/** Returns true if a feature file has no known step, not even a mistyped one, and so belongs to another tool. */
 export function isForeign(file: string, text: string, glossary: Glossary): boolean {
   const lines = text.split("\n");
   if (lines.some((line) => glossary.knowsLine(line))) return false;
-  // A title may resemble a phrase by chance.
+  // Ignore titles, tags, tables and comments here, because they may resemble a known step by chance.
   if (glossary.nearlyKnows(lines.filter((line) => !/^\s*([#|@]|[^"':]+:\s+\S)/.test(line)))) return false;
   try {
     const sentences = parseFeature(file, text).scenarios.flatMap((scenario) => scenario.sentences);
@@ -50,7 +52,7 @@ export function isForeign(file: string, text: string, glossary: Glossary): boole
   }
 }
 
-/** Finds the parts that Gherkin passes over in silence, although their author meant them to run. */
+/** Finds the parts that Gherkin silently ignores, although their author meant them to run. */
 function unreadParts(
   file: string,
   { prose, lostCells, idleOutlines, scenarios }: Feature,
@@ -106,7 +108,7 @@ function planOf(name: string, at: string, scenario: FeatureScenario, glossary: G
       const message = `two phrases match this sentence: "${match.phrase.text}" and "${other.phrase.text}"`;
       problems.push({ code: "NR-FEATURE-PHRASE", at: here, message, hint: "Change one of them." });
     } else if (problems.length === 0) {
-      // Stop after an invalid sentence, because later ones may depend on what it should have declared.
+      // Stop after an invalid step, because later steps may depend on what it should have declared.
       try {
         actions.set(
           sentence,
@@ -121,7 +123,8 @@ function planOf(name: string, at: string, scenario: FeatureScenario, glossary: G
   if (problems.length === 0) problems.push(...emptiness(cast, acts, at));
   setNetwork(builder, cast);
   const plan = atSite(at, () => {
-    // A wrong scenario must be refused on any nodes, and not be skipped.
+    // Add no requirements to an invalid scenario, so that it is reported on every kind of node instead of being
+    // skipped.
     for (const need of problems.length === 0 ? cast.needs : []) {
       builder.needs(need === "logos" ? { nodeKind: need } : { backend: need });
     }
@@ -133,7 +136,10 @@ function planOf(name: string, at: string, scenario: FeatureScenario, glossary: G
     : refusedPlan(plan, new RefusedPlan(`the scenario "${scenario.title}"`, problems));
 }
 
-/** Gherkin allows more in a tag than the builder does, and only the parser knows a scenario's lines. */
+/**
+ * Sets a plan's title, tags and lines directly instead of through the builder. Gherkin allows more characters in a tag,
+ * and only the parser knows a scenario's lines.
+ */
 function marked(plan: WrittenPlan, { title, rule, tags, spans }: FeatureScenario): WrittenPlan {
   return {
     ...plan,
@@ -160,7 +166,10 @@ function problemOf(thrown: unknown, at: string): Problem {
   return { code: "NR-FEATURE-PHRASE", at, message, hint: "Correct its function plan." };
 }
 
-/** A scenario that only declares things would pass without having tested anything. */
+/**
+ * Rejects a scenario that only declares things, because it would pass without testing anything. Also rejects one that
+ * mixes a timed run with steps.
+ */
 function emptiness({ timedRun }: Cast, acts: boolean, at: string): Problem[] {
   if (acts === timedRun.has("run")) {
     const message = acts ? "the scenario has both a timed run and steps" : "no sentence of the scenario does anything";

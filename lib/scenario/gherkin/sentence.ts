@@ -1,20 +1,20 @@
 import { CodedError } from "../../core/errors.ts";
 
-/** The value of a parameter in a step's sentence. */
+/** The value of a parameter in a Gherkin step. */
 export interface Given {
-  /** The name in the braces of the expression. */
+  /** The parameter's type, which is the name between the braces of the Cucumber expression. */
   readonly type: string;
   readonly value: unknown;
-  /** The part of the sentence that the value was read from. */
+  /** The part of the step's text that the value was read from. */
   readonly text: string;
 }
 
-/** Creates the error for a sentence that matches a phrase, but can't be carried out. */
+/** Creates the error for a Gherkin step that matches a definition, but can't be carried out. */
 export function wrongSentence(message: string, hint: string): CodedError {
   return new CodedError("NR-FEATURE-SENTENCE", message, { hint });
 }
 
-/** Returns the options of a wait with this deadline. With 0 seconds, it still looks once. */
+/** Returns the options of a wait with this deadline. With 0 seconds, the condition is still checked once. */
 export function within(seconds: number): { readonly within: `${number}s` } {
   return { within: `${Math.max(seconds, 0.001)}s` };
 }

@@ -11,15 +11,15 @@ import { accountName, SPONSOR } from "./network.ts";
 import type { FeatureWorld } from "./own-phrases.ts";
 import { type Given, within } from "./sentence.ts";
 
-/** A wallet of a feature. */
+/** A wallet that a feature file has named. */
 export interface Holder {
   readonly name: string;
   readonly wallet: StepWallet;
-  /** The node that it was started with. */
+  /** The node that the wallet was attached to when that node started. */
   readonly home: StepNode;
-  /** True if it is that node's own wallet, which no other node knows. */
+  /** True if the wallet is its node's own, which no other node knows. */
   readonly isOwn: boolean;
-  /** The transactions that it has signed. */
+  /** The transactions that the wallet has signed. */
   readonly sent: KnownTransaction[];
 }
 
@@ -34,7 +34,7 @@ export interface GasRecord {
 /** The time that a wallet's nodes get to agree on a tip, and that a payment gets to find its notes, in seconds. */
 export const READY_SECONDS = 180;
 
-/** The network of one run, by the names of a feature, and what its sentences have done. */
+/** The state of a feature's run: its nodes and wallets by their names in the feature, and what its steps have done. */
 export class Stage {
   readonly steps: Steps;
   readonly cast: Cast;
@@ -55,7 +55,7 @@ export class Stage {
     this.world = { ...steps, ...named, transactions: this.transactions, memory: new Map() };
   }
 
-  /** Returns what a parameter of a sentence stands for. */
+  /** Returns the node, wallet or other value that a parameter of a Gherkin step stands for. */
   find({ type, value }: Given): unknown {
     if (type === "node") return this.node(String(value));
     if (type === "wallet") return this.holder(String(value));
@@ -109,7 +109,7 @@ export class Stage {
     throw wrongUse(`no phrase has kept the transaction ${alias}`, "Call transactions.set(alias, tx) in your phrase.");
   }
 
-  /** Refuses a transaction of which the run has only the hash. */
+  /** Returns a transaction that a wallet has signed. Rejects one that a node built, because only its hash is known. */
   signed(transaction: KnownTransaction): StepTransaction {
     if (transaction instanceof StepTransaction) return transaction;
     throw wrongUse("a node made this transaction, so only its hash is known", "Name one that a wallet has prepared.");

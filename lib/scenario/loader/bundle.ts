@@ -41,7 +41,7 @@ interface ScenarioFiles {
 }
 
 interface PackOptions extends ScenarioFiles {
-  /** Files that only the archive has: their texts by path. */
+  /** Generated files that exist only in the archive: their texts by path. */
   readonly pointers: ReadonlyMap<string, string>;
   readonly assets: readonly string[];
   readonly out: string;
@@ -54,7 +54,7 @@ interface PackOptions extends ScenarioFiles {
 export function neededFiles(options: ScenarioFiles, assets: readonly string[] = []): readonly string[] {
   // Resolve symbolic links first, because imports are relative to the real file.
   const path = realpathSync(options.path);
-  // A feature imports nothing itself, but the file of its phrases may.
+  // A feature file has no imports, so follow those of the file with its step definitions.
   const script = [path, ...options.files].find(isScript);
   const imported = [...new Set([...options.files, ...(script ? importsOf({ ...options, path: script }) : [])])];
   const root = commonFolder([...imported, ...assets]);
@@ -119,7 +119,7 @@ export async function openBundle(archive: string, cacheFolder: string | null): P
     });
   }
   rmSync(folder, { recursive: true, force: true });
-  // The rename fails if another process has just unpacked the same archive.
+  // Tolerate an existing folder, because another process may just have unpacked the same archive.
   attempt(() => renameSync(fresh.path, folder), ["ENOTEMPTY", "EEXIST"]);
   return intactScenario(folder) ?? folder;
 }

@@ -7,19 +7,21 @@ import { folderContent } from "./folder.ts";
 
 /** A program counts as rebuilt once it has stayed the same for this long. */
 const PROGRAM_QUIET_MS = 1_000;
-/** An editor may remove or empty a file for a moment while it saves. */
+/** How long a source file must stay unchanged, because an editor may briefly remove or empty a file while it saves. */
 const SOURCE_QUIET_MS = 30;
 const GONE = "gone";
 
 interface Stamp {
   readonly text: string;
-  /** When the file first differed from its last reported stamp; undefined if it doesn't differ. */
+  /**
+   * The time at which the file was first seen to differ from its last reported state; undefined if it doesn't differ.
+   */
   readonly changedAt?: number | undefined;
 }
 
 /**
- * Notices changes of files by looking at them again and again. Unlike the system's notifications, that survives files
- * and folders that are replaced, and works on mounted folders of containers.
+ * Detects changes of files by polling. Unlike the system's notifications, polling survives files and folders that are
+ * replaced, and works on mounted folders of containers.
  */
 export class Changes {
   readonly #stamps = new Map<string, Stamp>();

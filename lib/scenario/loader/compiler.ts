@@ -94,7 +94,8 @@ function transform(path: string, source: string, decorators: Decorators, cacheFo
   for (const esbuild of esbuildBinaries(cacheFolder)) {
     const { stdout, stderr, status, error } = runEsbuild(esbuild, path, source, decorators);
     if (status === 0) return stdout;
-    // The folder may be mounted noexec, or the program may be for another system.
+    // If esbuild can't run, try the next copy. The folder may be mounted noexec, or the binary may be for another
+    // system.
     if (error || status !== 1) {
       problems.push(`${esbuild}: ${error?.message ?? `exited with code ${status}`}`);
       continue;

@@ -25,7 +25,7 @@ export function copyFor(owner: string | undefined, url: string): string {
   }
   const owners = getOrMake(OWNERS, url, () => []);
   if (!owners.includes(owner) && owners.push(owner) > 1) {
-    // Node keeps CommonJS modules by their paths.
+    // Clear the `require` cache, because Node caches CommonJS modules by path and ignores the URL's query.
     Reflect.deleteProperty(createRequire(url).cache, fileURLToPath(url));
   }
   if (owners[0] === owner) return url;

@@ -72,10 +72,10 @@ function mapEntry(specifier: string, importer: string) {
 
 function fieldsIn(file: string): { importMap?: unknown; imports?: object; scopes?: Record<string, object> } {
   try {
-    // Deno's files may have comments, like a tsconfig.json.
+    // Parse it as a tsconfig.json, because Deno's configuration files may have comments too.
     return parseTsconfig(file) as object;
   } catch {
-    // The import is then reported as missing.
+    // Ignore an invalid file. The import is then reported as missing.
     return {};
   }
 }

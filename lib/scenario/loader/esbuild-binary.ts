@@ -15,7 +15,7 @@ import { writeCacheFile } from "./cache-file.ts";
 export function* esbuildBinaries(cacheFolder: string | null): Generator<string, void, void> {
   const embedded = embeddedFile("esbuild");
   if (embedded === null) {
-    // Some package managers install the binary where it can't be resolved.
+    // Tolerate a missing binary, because some package managers install it where it can't be resolved.
     const path = attempt(installedEsbuild, ["MODULE_NOT_FOUND"]);
     if (path !== null) yield path;
     return;

@@ -9,7 +9,7 @@ const KEY = /^[\w .,=:+-]+$/;
 export interface ExportedPlans {
   /** The exports, and the plans in exported lists and objects under names such as `bySize[0]`. */
   readonly exports: Exports;
-  /** The exports that are or hold scenarios which can't be run. */
+  /** The exports that are or contain scenarios which can't be run. */
   readonly leftOut: readonly { readonly name: string; readonly why: string }[];
 }
 
@@ -40,7 +40,7 @@ export function exportedPlans(module: Exports): ExportedPlans {
   return { exports, leftOut: [...leftOut].map(([name, why]) => ({ name, why })) };
 }
 
-/** Calls no getter, because that would run the user's code. */
+/** Returns an object's own properties without calling getters, which would run the user's code. */
 function membersOf(value: object): readonly (readonly [string, unknown])[] {
   if (ArrayBuffer.isView(value)) return [];
   return Object.keys(value).map((key) => [key, Object.getOwnPropertyDescriptor(value, key)?.value]);

@@ -23,14 +23,16 @@ export async function openFeature(opening: Opening): Promise<Exports> {
 
 export async function whyForeign(opening: Opening): Promise<string | null> {
   const bytes = attempt(() => readFileSync(opening.path));
-  // Opening the file says why it can't be read.
+  // Ignore a file that can't be read, because opening it later reports why.
   if (bytes === null) return null;
   const text = anyText(bytes, opening.path).replaceAll(LINE_BREAK, "\n");
   const glossary = await glossaryFor({ ...opening, modules: opening.otherModules() });
   return isForeign(opening.path, text, glossary) ? "none of its sentences matches a phrase" : null;
 }
 
-/** Another tool's file may have an encoding that scenario files can't have. */
+/**
+ * Decodes a file leniently, because another tool's feature file may have an encoding that scenario files can't have.
+ */
 function anyText(bytes: Buffer, path: string): string {
   try {
     return decodeText(bytes, path);
@@ -40,7 +42,7 @@ function anyText(bytes: Buffer, path: string): string {
   }
 }
 
-/** Loads the phrases of the project file that the user named. If it has none, uses the nearest project file. */
+/** Loads the step definitions from the project file that the user named, or else from the nearest project file. */
 async function glossaryFor({ path, namedProject, modules, importScript, otherModules }: Opening): Promise<Glossary> {
   const feature = attempt(() => realpathSync(path)) ?? path;
   const pointed = isTrusted(pointerOf(feature), feature) ? pointedProject(feature) : undefined;
@@ -51,7 +53,7 @@ async function glossaryFor({ path, namedProject, modules, importScript, otherMod
   for (const project of projects) {
     const phrasesIn = async (into: ScenarioModules) =>
       ((await importScript(project, into))["default"] as { phrases?: Phrases } | undefined)?.phrases;
-    // A project file without phrases is no part of the feature's digest.
+    // Test for step definitions with a separate loader, so that a project file without any doesn't affect the digest.
     if ((await phrasesIn(otherModules())) !== undefined) return new Glossary((await phrasesIn(modules)) || {}, project);
   }
   return new Glossary({}, projects[0] ?? `${PROJECT_FILE}, in the feature's folder or above`);
@@ -64,7 +66,7 @@ function isTrusted(file: string, feature: string): boolean {
   return !!found?.isFile() && owners.includes(found.uid);
 }
 
-/** Returns the expressions of all phrases by subject, with those of the project file first. */
+/** Returns the Cucumber expressions of all step definitions by subject, with those of the project file first. */
 export async function phrasesFor(opening: Opening): Promise<Readonly<Record<string, readonly string[]>>> {
   return (await glossaryFor(opening)).subjects();
 }

@@ -6,12 +6,12 @@ import { isScenarioFile } from "./formats.ts";
 
 /** Names that look like those of scenarios: `a.scenarios.ts`, `A.Scenario.ts`, `a.scenario.tsx`, `a.scenario.tgz`. */
 const NEARLY = /\.scenarios?\.([cm]?[jt]sx?|tgz)$|\.feature$/i;
-/** Folders of tools, which have no scenarios of the user's. */
+/** The folders that belong to tools, and are never searched for scenarios. */
 const OF_TOOLS = ["node_modules", ".git", ".nomos", ".nomos-run"];
 
 /** The scenario files of a folder. All paths are relative to it. */
 interface FolderContent {
-  /** The order is the same on every machine, because shards rely on it. */
+  /** The scenario files, in an order that is the same on every machine, because sharding relies on it. */
   readonly files: readonly string[];
   /** Skipped paths that may contain scenarios. */
   readonly leftOut: readonly LeftOut[];
@@ -81,7 +81,9 @@ function endingFor(path: string): string {
   return /\.feature$/i.test(path) ? ".feature" : ".scenario.ts";
 }
 
-/** A folder of scenarios may have a copy of a lock too. */
+/**
+ * Returns true for a run folder. A `plan.lock.json` alone isn't proof, because a folder of scenarios may have a copy.
+ */
 function isRun(folder: string): boolean {
   const has = (name: string) => existsSync(join(folder, name));
   return has("plan.lock.json") && ["events.ndjson", "run.json", "logs"].some(has);

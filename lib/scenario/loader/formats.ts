@@ -5,9 +5,9 @@ import type { Opening } from "./opening.ts";
 
 /** A kind of scenario file. */
 export interface Format {
-  /** The extensions of the files that can be named. */
+  /** The extensions that a file of this kind may have if the user names it explicitly. */
   readonly extensions: readonly string[];
-  /** Matches the files that a run of their folder takes. */
+  /** Matches the files that are selected when the user runs their whole folder. */
   readonly inFolder: RegExp;
   /** Returns the file's plans, as the exports of a module. */
   open(opening: Opening): Promise<Exports>;
@@ -22,7 +22,7 @@ const SCRIPT: Format = {
   open: ({ path, modules, importScript }) => importScript(path, modules),
 };
 
-// Gherkin and its phrases are loaded only for a feature file.
+// Import the Gherkin parser and its step definitions lazily, because only feature files need them.
 const FEATURE: Format = {
   extensions: [".feature"],
   inFolder: /\.feature$/,
@@ -36,7 +36,7 @@ export function formatOf(path: string): Format | undefined {
   return FORMATS.find(({ extensions }) => extensions.includes(extname(path)));
 }
 
-/** Returns true if a run of its folder takes this file. */
+/** Returns true if this file is selected when the user runs its whole folder. */
 export function isScenarioFile(path: string): boolean {
   return FORMATS.some(({ inFolder }) => inFolder.test(path));
 }

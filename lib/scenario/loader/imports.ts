@@ -22,7 +22,7 @@ export function isInPackage(path: string): boolean {
 export function importedFile(specifier: string, parent: string, settings: SettingsReader): string | undefined {
   if (IS_PATH.test(specifier)) return fileByPath(specifier, parent);
   if (isInPackage(parent) || isBuiltin(specifier) || URL.canParse(specifier)) return undefined;
-  // Declaration files contain no code to run.
+  // Skip declaration files, which contain no code to run.
   const file = aliasesOf(specifier, parent, settings)
     .map(fileLike)
     .find((each) => each !== undefined && !/\.d\.[cm]?ts$/.test(each));
@@ -59,7 +59,8 @@ export function lateImports(loaded: ReadonlyMap<string, string>): readonly strin
 function fileByPath(specifier: string, parent: string): string | undefined {
   const literal = fileLike(resolve(dirname(parent), specifier));
   if (literal !== undefined) return moduleUrl(literal);
-  // Node reads it as a URL: `%20` is a space, and a different query after `?` makes a separate module of the same file.
+  // Node reads the specifier as a URL: `%20` is a space, and a different query after `?` makes a separate module of the
+  // same file.
   const url = new URL(specifier, pathToFileURL(parent));
   const path = pathOf(url);
   const file = path === undefined ? undefined : fileLike(path);
@@ -112,7 +113,7 @@ function pathOf(url: URL): string | undefined {
   try {
     return fileURLToPath(url);
   } catch (error) {
-    // The URL has a lone `%` or a `%2F`.
+    // The URL can't be converted to a path, because it has a lone `%` or a `%2F`.
     if (error instanceof URIError || error instanceof TypeError) return undefined;
     throw error;
   }

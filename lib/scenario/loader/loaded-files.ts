@@ -73,7 +73,7 @@ export function placeOfImport(specifier: string, path: string): string {
   const quoted = ['"', "'", "`"].map((quote) => quote + specifier + quote);
   const naming = lines.flatMap((text, i) => (quoted.some((one) => text.includes(one)) ? [{ text, line: i + 1 }] : []));
   const literal = naming.find(({ text }) => /^(?!\s*(\/[/*]|\*|import type\b)).*\b(from|import|require)\b/.test(text));
-  // A specifier that the code computes is in no line.
+  // If no line names the module, its specifier is computed, so use the line of the first dynamic import.
   const line =
     (literal ?? naming[0])?.line ?? lines.findIndex((text) => /\bimport\((?!\s*["'][^"']*["']\s*[,)])/.test(text)) + 1;
   return line === 0 ? path : `${path}:${line}`;

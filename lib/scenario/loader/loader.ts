@@ -32,13 +32,18 @@ export interface LoadOptions {
   readonly written: string;
   /** The folder that a relative FILE is relative to. */
   readonly folder: string;
-  /** The project file that the user has named. Its phrases replace those of the nearest one. */
+  /**
+   * The project file that the user has named. Its Gherkin step definitions replace those of the nearest project file.
+   */
   readonly namedProject?: string | undefined;
   /** The exports that the file gets when it imports `nomos-run`. */
   readonly api: Readonly<Record<string, unknown>>;
   /** Folder for compiled files; null for no cache. */
   readonly cacheFolder: string | null;
-  /** Measures the time limit. A file that waits for nothing is refused at once if this clock lets the process end. */
+  /**
+   * The clock for the loading timeout. If its timers don't keep the process alive, a file that awaits a promise which
+   * can never settle is rejected at once.
+   */
   readonly clock: Clock;
 }
 
@@ -54,7 +59,7 @@ export interface LoadedScenario {
   readonly files: readonly string[];
   /** The text of the file and of each import as it was loaded, by path. */
   readonly texts: ReadonlyMap<string, string>;
-  /** The pointers to project files that a copy of the files needs: their texts by path. */
+  /** The extra files that tell a copied feature file where its project file is: their texts by path. */
   readonly pointers: ReadonlyMap<string, string>;
   /** Other plans in the file that failed validation in `build()`. */
   readonly refused: readonly RefusedPlan[];
@@ -75,7 +80,7 @@ export async function loadScenario(options: LoadOptions): Promise<LoadedScenario
 /**
  * Loads the plans of a scenario file, the default one first, and names the exports that it leaves out. A plan that
  * `build()` refused is among them, because the command may not need it.
- * @param takesAll false if a default export stands for the whole file. `FILE#name` always gives one plan
+ * @param takesAll false to load only the default export if the file has one. `FILE#name` always gives one plan
  * @throws as `loadScenario`
  */
 export async function loadScenarios(
@@ -128,7 +133,7 @@ function openingOf(path: string, file: string, options: LoadOptions): Opening {
   return opening;
 }
 
-/** Returns the phrases that a feature file can use, or those of a folder, by subject. */
+/** Returns the Gherkin step definitions that a feature file or a folder can use, by subject. */
 export async function loadPhrases(options: LoadOptions): Promise<Readonly<Record<string, readonly string[]>>> {
   const { path, file } = readTarget(options.written, options.folder);
   const feature = attempt(() => statSync(path))?.isDirectory()
@@ -366,7 +371,8 @@ export function withoutLine(given: string, folder: string): { readonly written: 
   const [, feature, numbers, written, line] = existsSync(resolve(folder, given)) ? [] : (form.exec(given) ?? []);
   if (feature === undefined || numbers === undefined) return { written: written ?? given, lines: line ? [line] : [] };
   const lines = numbers.slice(1).split(":");
-  // A code frame gives the column in which the sentence begins.
+  // The second number is a column, not another line, if it points at the start of the step, as it does in error
+  // messages.
   const text =
     attempt(() => readFileSync(resolve(folder, feature), "utf8"))?.split(LINE_BREAK)[Number(lines[0]) - 1] ?? "";
   const hasColumn = lines.length === 2 && Number(lines[1]) === text.search(/\S/) + 1;

@@ -20,7 +20,9 @@ import { SettingsReader } from "./typescript-settings.ts";
 /** Module name under which scenarios import this program's API. */
 const API_SPECIFIER = "nomos-run";
 const API_URL = "nomos-run:api";
-/** A scenario's own files import this program's zx, because a task can't kill commands that another copy started. */
+/**
+ * The imports that are redirected to this program's own zx. A task couldn't kill commands that another copy started.
+ */
 const ZX_SPECIFIERS = ["zx", "zx/core"];
 const ZX_URL = "nomos-run:zx";
 /** Global property that holds a function for each imported feature file, which returns its plans. */
@@ -109,7 +111,8 @@ export function scenarioModules(options: {
           const path = resolvePath(dirname(parent), specifier);
           MISSING.set(context.parentURL ?? "", [path, `${path.replace(/\.js$/, "")}.ts`]);
         }
-        // `require` doesn't accept URLs, so it can't get a copy.
+        // Don't give `require` a per-scenario copy of the module, because copies are told apart by URL and it takes
+        // only paths.
         const isRequired = context.conditions.includes("require");
         const own = (url: string) => (isRequired ? url : copyFor(options.owner, url));
         if (file !== undefined && (isTypeScript(file) || file.endsWith(".feature"))) {
@@ -132,7 +135,8 @@ export function scenarioModules(options: {
       if (url === ZX_URL) return builtInModule(url, wholeZx());
       if (url === IMPORTER)
         return { format: "commonjs", source: "module.exports = (s) => import(s)", shortCircuit: true };
-      // When loader hooks are registered, Deno loads JSON files as scripts when a package requires them.
+      // Declare JSON explicitly. With loader hooks registered, Deno would load a package's required JSON files as
+      // scripts.
       if (RUNTIME.name === "Deno" && url.startsWith("file:") && url.endsWith(".json") && !ours.has(url)) {
         return { format: "json", source: readFileSync(fileURLToPath(url), "utf8"), shortCircuit: true };
       }
@@ -143,7 +147,8 @@ export function scenarioModules(options: {
         return featureModule(url, async () => {
           const before = new Set(sources.keys());
           const plans = await open(path);
-          // Record the phrases file as an import, so that it counts for later scenarios that import this feature.
+          // Record the file of step definitions as an import, so that it counts for later scenarios that import this
+          // feature.
           IMPORTS.set(url, new Set([...sources.keys()].filter((one) => !before.has(one)).map(moduleUrl)));
           return plans;
         });

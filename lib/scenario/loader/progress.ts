@@ -1,10 +1,13 @@
-/** Follows the code of the user's modules as it runs. Loader hooks see only how modules are found and read. */
+/**
+ * Tracks which of the user's modules is running its top-level code. Loader hooks see only how modules are found and
+ * read.
+ */
 
 import { fileURLToPath } from "node:url";
 import { isInPackage } from "./imports.ts";
 import { IMPORTS, LOADED, withImports } from "./loaded-files.ts";
 
-/** Hears which module is responsible for what has just happened. */
+/** Is told when a user's module is imported or has run, so that side effects can be attributed to that module. */
 export interface ModuleListener {
   /** Code of this module has run since the last call. */
   ran(url: string): void;
@@ -13,7 +16,7 @@ export interface ModuleListener {
 }
 
 const listeners = new Set<ModuleListener>();
-/** The URLs of the marked modules whose top-level code hasn't ended. */
+/** The URLs of the instrumented modules whose top-level code hasn't finished. */
 const unfinished = new Set<string>();
 const FINISHED = "nomos-run.finished";
 
@@ -34,9 +37,9 @@ export function noteImport(url: string, importer?: string): void {
 export function withEndMark(url: string, code: string): string {
   unfinished.add(url);
   Reflect.set(globalThis, Symbol.for(FINISHED), finished);
-  // A module may have a `Symbol` of its own.
+  // Use `globalThis.Symbol`, because the module may declare its own `Symbol`.
   const mark = `\n;globalThis[globalThis.Symbol.for("${FINISHED}")](${JSON.stringify(url)});\n`;
-  // Deno reads a source map only from the last line.
+  // Insert the statement before the source map, because Deno reads a source map only from the last line.
   const map = /\n\/\/# sourceMappingURL=\S+\s*$/.exec(code)?.index ?? code.length;
   return code.slice(0, map) + mark + code.slice(map);
 }

@@ -6,7 +6,7 @@ import { supportOf } from "../../plan/checks/capabilities.ts";
 import type { Choice } from "../../plan/choose.ts";
 import type { Marks, RunCondition, TestNeed } from "../../plan/marks.ts";
 
-/** What conditions ask about a run. */
+/** The facts about a run that the conditions of `skip`, `fail` and `needs` can test. */
 export interface RunFacts {
   readonly nodeKind: string;
   readonly backend: string;
@@ -29,7 +29,7 @@ export function holds(when: RunCondition, facts: RunFacts): boolean | undefined 
     isOneOf(when.profile, facts.profile);
   if (!fits || when.version === undefined) return fits;
   if (!nodeKindHas(facts.nodeKind, "isReal")) return false;
-  // A release candidate counts as its release.
+  // Treat a release candidate as its release, by dropping the version's suffix.
   const version = coerce(facts.version);
   return version ? satisfies(version, when.version) : undefined;
 }

@@ -10,7 +10,7 @@ export interface TestIdentity {
 
 /** Returns the part of an export's name that doesn't depend on the tests before it. */
 function lastingName({ file, name }: TestIdentity): string {
-  // A feature file has no stable names, because scenarios with similar titles are numbered.
+  // Ignore the export names of a feature file. They aren't stable, because scenarios with similar titles are numbered.
   return file.endsWith(".feature") ? "" : name.replace(/\[\d+\]/g, "[]");
 }
 

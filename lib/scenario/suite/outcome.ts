@@ -4,15 +4,15 @@ import type { Verdict } from "../../model/verdict.ts";
 import { type Marks, NO_MARKS } from "../../plan/marks.ts";
 import { holds, type RunFacts } from "./conditions.ts";
 
-/** The mark of `fail` that applies to a run. */
+/** The `.fail(...)` declaration that applies to a run. */
 export interface ExpectedFailure {
   /** Why the test is expected to fail. */
   readonly reason: string;
-  /** The only expectations that may fail; absent if any may. */
+  /** The names of the checks that are expected to fail; absent if any check may fail. */
   readonly expectations?: readonly string[] | undefined;
 }
 
-/** What a run's report keeps of its test. */
+/** The test's metadata that is stored in a run's report. */
 export interface TestFields {
   /** The test's title; absent if it equals the test's name. */
   readonly title?: string | undefined;
@@ -22,7 +22,10 @@ export interface TestFields {
   readonly expectedFailure?: ExpectedFailure | undefined;
 }
 
-/** A mark whose version condition can't be decided doesn't apply, so that it hides no failure. */
+/**
+ * Returns the test's metadata for a run's report. A `.fail` whose version condition can't be decided doesn't apply, so
+ * that it hides no failure.
+ */
 export function testFields({ title, tags, fails }: Marks, facts: RunFacts): TestFields {
   const { reason, expectations } = fails.find(({ when }) => holds(when, facts)) ?? {};
   return {
@@ -32,7 +35,9 @@ export function testFields({ title, tags, fails }: Marks, facts: RunFacts): Test
   };
 }
 
-/** Rebuilds a test's marks from a run's report, so that a repeat of the run reports the same fields. */
+/**
+ * Rebuilds a test's title, tags and expected failure from a run's report, so that a repeat of the run reports the same.
+ */
 export function recordedMarks({ title, tags = [], expectedFailure }: TestFields): Marks {
   const { reason, expectations } = expectedFailure ?? {};
   const fails = reason === undefined ? [] : [{ reason, when: {}, ...(expectations && { expectations }) }];
@@ -52,7 +57,10 @@ interface Judged extends TestFields {
   readonly decidedBy?: readonly string[] | undefined;
 }
 
-/** Only a failure is expected. An error of the run or its teardown counts, even if the verdict is `failed`. */
+/**
+ * Compares a run's verdict with the test's expected failure. Only a failed check can be expected: an error of the run
+ * or its teardown still counts, even if the verdict is `failed`.
+ */
 export function markedEnd({
   verdict,
   errors,

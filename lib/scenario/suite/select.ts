@@ -23,7 +23,7 @@ export function filterOf({ grep, grepInvert, tags }: Filters): (candidate: Candi
       expressions.every((holds) => holds(one.test.tags)));
 }
 
-/** A title that is pasted must match, even if it has brackets. So the pattern also counts as plain text. */
+/** Also match the pattern as plain text, so that a pasted title matches even if it contains brackets. */
 function matcherOf(written: string): (candidate: Candidate) => boolean {
   const plain = (text: string) => text.normalize().toLowerCase();
   const pattern = patternOf(written.normalize());

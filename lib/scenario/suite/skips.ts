@@ -29,7 +29,10 @@ export class Skips {
     this.#registry = registry;
   }
 
-  /** Returns the obstacle that is known without a plan. Without `version`, conditions on the version skip nothing. */
+  /**
+   * Returns why a test is skipped, as far as that is known without a plan. Conditions on the version apply only if
+   * `version` is given.
+   */
   known({ marks, loaded, hasWrongMarks }: Selected, version?: string): Obstacle | undefined {
     if (hasWrongMarks || marks.skips.length + marks.needs.length === 0) return undefined;
     const choice = choiceOf(loaded.plan, this.#settings, this.#registry);
@@ -53,7 +56,7 @@ export class Skips {
     const ask = () =>
       program.prepare({ plan, runId: "" }).then(
         ({ found }) => found?.version,
-        // The run reports why the program can't be used.
+        // Ignore the error, because the run itself reports why the program can't be used.
         () => undefined,
       );
     return this.known(test, await getOrMake(this.#versions, JSON.stringify([plan.nodeKind, plan.programs]), ask));

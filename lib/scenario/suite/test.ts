@@ -20,13 +20,13 @@ export interface Skipped extends Test {
   readonly reason: string;
 }
 
-/** A test with all that selection looks at. */
+/** A test, with all the properties that filters can select it by. */
 export interface Candidate {
   readonly test: Test;
-  /** The name of its export. */
+  /** The name under which the scenario file exports the test. */
   readonly name: string;
   readonly marks: Marks;
-  /** True if a call that tags or marks the test was refused, so filters must not rely on its marks. */
+  /** True if a call such as `tag` or `skip` was invalid, so filters must not rely on the test's tags and conditions. */
   readonly hasWrongMarks: boolean;
 }
 

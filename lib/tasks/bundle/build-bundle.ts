@@ -53,7 +53,7 @@ export const buildBundle = task("build-bundle", {
     const { tar, path } = sourceOf(given);
     return [tar ?? path, given.options["circuits"]].filter((each) => each !== undefined);
   },
-  // A bundle names its commit, which can change while all files stay the same.
+  // Count the commit as an input, because a bundle records it and it can change while all files stay the same.
   values: (given): Record<string, string> => {
     if (sourceOf(given).path === undefined) return {};
     const words = ["-C", buildOf(given).checkout, "rev-parse", "HEAD"];
@@ -160,7 +160,10 @@ async function revisionOf(ctx: TaskContext, checkout: string): Promise<{ head: s
   return { head: head.stdout.trim(), dirty };
 }
 
-/** Lets POL_PROOF_DEV_MODE turn off Groth16 leader proofs in nodes, as in the Rust framework's bundles. */
+/**
+ * Lets POL_PROOF_DEV_MODE turn off Groth16 leader proofs in nodes, as in the bundles of the original Rust test
+ * framework.
+ */
 const DEV_MODE = '--cfg feature="pol-dev-mode"';
 
 function cargoArguments(given: TaskGiven): string[] {
@@ -174,7 +177,7 @@ function cargoArguments(given: TaskGiven): string[] {
     ...packages.flatMap((name) => ["-p", name]),
     "--features",
     features.join(","),
-    // cargo calls its debug profile dev.
+    // Cargo's name for the debug profile is `dev`.
     "--profile",
     profile === "debug" ? "dev" : profile,
     ...(offline === "yes" ? ["--offline"] : []),

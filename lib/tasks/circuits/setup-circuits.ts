@@ -15,7 +15,7 @@ const RELEASES = "https://github.com/logos-blockchain/logos-blockchain-circuits/
 const NODE_FILES = "https://raw.githubusercontent.com/logos-blockchain/logos-blockchain";
 const KZG_FILE = "kzgrs_test_params";
 
-/** Fallbacks for a platform that has no release. Their provers need emulation or don't run at all. */
+/** The platforms whose release is used if this platform has none. Their provers need emulation or don't run at all. */
 const FALLBACKS: Readonly<Record<Platform, readonly Platform[]>> = {
   "linux-x86_64": [],
   "linux-aarch64": ["linux-x86_64"],

@@ -28,7 +28,9 @@ export interface Surroundings {
   /** Absolute path of the folder that holds the run folders. */
   readonly out: string;
   readonly clock: Clock;
-  /** Asks for a trial pod in the cluster, and receives its progress. Without it, doctor changes nothing. */
+  /**
+   * If set, doctor starts a test pod in the cluster and reports its progress here. Otherwise doctor changes nothing.
+   */
   readonly onTrial?: (text: string) => void;
 }
 

@@ -9,11 +9,13 @@ import { findShell, findTool } from "../../host/programs/find-tool.ts";
 import { type CheckResult, found, install, missing, optional, type Surroundings } from "./check.ts";
 
 const MIB = 2 ** 20;
-/** With less free disk space, even the logs of a short run may not fit. */
+/** The minimum free disk space. With less, even the logs of a short run may not fit. */
 const MIN_DISK = 500 * MIB;
-/** Enough for five nodes of 60 MiB each and the runner. */
+/** The minimum free memory, which is enough for five nodes of 60 MiB each and the runner. */
 const MIN_MEMORY = 400 * MIB;
-/** Each node has a socket to each neighbour, and the guardian has a log file for each node. */
+/**
+ * The minimum limit on open files. Each node needs a socket for each neighbour, and each node's log is an open file.
+ */
 const MIN_FILES = 1024;
 
 /** Checks what the local backend needs. */
@@ -76,7 +78,7 @@ async function disk({ out }: Surroundings): Promise<CheckResult> {
 }
 
 function memory(): CheckResult {
-  // On Linux, this includes caches that the kernel can reclaim.
+  // On Linux, the free memory includes caches that the kernel can reclaim.
   const free = freemem();
   const detail = `${Math.floor(free / MIB)} MiB available, ${availableParallelism()} CPUs`;
   if (free >= MIN_MEMORY) return found("memory", detail);

@@ -15,13 +15,13 @@ import { readEnvironment } from "../../plan/environment.ts";
 import { kubernetesSettings } from "../../plan/kubernetes.ts";
 import { type CheckResult, found, missing, optional, type Surroundings } from "./check.ts";
 
-/** Errors that a scenario's options can avoid. The command `doctor` doesn't know those options. */
+/** Errors that `doctor` doesn't treat as fatal, because a scenario's own Kubernetes options may avoid them. */
 const DEPENDS_ON_SCENARIO = ["NR-K8S-POLICY", "NR-K8S-QUOTA", "NR-K8S-UNSCHEDULABLE"];
 
 /** Starts one pod as a run would, reaches its supervisor, and removes it. */
 export async function tryPod({ env, clock }: Surroundings, say: (text: string) => void): Promise<CheckResult> {
   say("starting a trial pod in the cluster");
-  // Every cluster accepts a pod that doesn't set its user and group ids.
+  // Let the cluster choose the user and group ids, because every cluster accepts such a pod.
   const kubernetes = kubernetesSettings({ userIds: "cluster" }, readEnvironment(env));
   const plan = { kubernetes, nodeKind: DEFAULT_NODE_KIND, topology: { nodes: [] } };
   const runId = newRunId(wallNow());

@@ -39,7 +39,7 @@ export const setupNode = task("setup-node", {
   recipe: "1",
   async run(ctx) {
     const { archive, sha256, version = "" } = ctx.options;
-    // A local archive may hold any version.
+    // Don't warn about the version if a local archive is given, because that may contain any version.
     if (archive === undefined && !TESTED.includes(version)) {
       ctx.note(
         `version ${version} is untested: nomos-run was tested with ${TESTED.join(", ")}; check this one with nomos-run doctor --node-bin FILE`,

@@ -6,7 +6,10 @@ import { COPY_NAME, writeTestCopy } from "../../host/dev-proofs/test-copy.ts";
 import { ifExists } from "../../host/files/paths.ts";
 import { task } from "../../plan/task.ts";
 
-/** Writes a test copy for a wrapper script or an image, whose executable a run can't copy by itself. */
+/**
+ * Writes a copy of the node's executable that makes cheap development proofs. This is for a wrapper script or an image,
+ * whose executable a run can't copy by itself.
+ */
 export const testCopy = task("test-copy", {
   description: "Write a test copy of logos-blockchain-node with dev proofs, for your own script or image",
   options: {
@@ -23,7 +26,7 @@ export const testCopy = task("test-copy", {
   recipe: "1",
   async run(ctx) {
     const from = resolve(ctx.folder, ctx.options["from"] as string);
-    // With --force, the copy would replace it.
+    // Reject a target that is the original executable, because `--force` would overwrite it.
     if ((await ifExists(realpath(resolve(ctx.folder, ctx.options["to"] as string)))) === (await realpath(from))) {
       throw new CodedError("NR-NODE-PROOFS", `the test copy would replace its original, ${from}`, {
         hint: "Name another file with to=FILE.",

@@ -35,7 +35,7 @@ export function prometheus(
       `--web.listen-address=${options.listen}`,
       receiverFlag(options.version),
     ],
-    // JSON is valid YAML.
+    // The configuration is written as JSON, which is valid YAML.
     files: [file(PROMETHEUS_FILE, configuration)],
     folders: [PROMETHEUS_DATA],
   };

@@ -96,7 +96,7 @@ const lockSchema = v.object({ plan: v.object({ nodeKind: v.string() }) });
 async function scrapedRun(folder: string, { note }: Context): Promise<Binding | null> {
   const binding = await readRecord(join(folder, "binding.json"), BindingSchema);
   const lock = join(folder, "plan.lock.json");
-  // The addresses alone are enough to scrape nodes.
+  // Without a lock file, assume that the nodes can be scraped, because their addresses are all that is needed.
   if (!existsSync(lock)) return binding;
   const { nodeKind } = (await readRecord(lock, lockSchema)).plan;
   if (!nodeKindHas(nodeKind, "isReal")) return binding;

@@ -3,7 +3,7 @@ import { engineFor } from "../engine.ts";
 import { checkImageName, isArchive, matching } from "../option-checks.ts";
 import { GRAFANA, type ObservabilityOption, PROMETHEUS } from "./names.ts";
 
-/** The versions that the Rust framework uses. */
+/** The versions of Prometheus and Grafana that the original Rust test framework uses. */
 const PROMETHEUS_IMAGE = "prom/prometheus:v2.53.0";
 const GRAFANA_IMAGE = "grafana/grafana:11.4.0";
 

@@ -81,14 +81,17 @@ async function play(stage: Stage, holders: readonly Holder[], round: Round, head
   await stage.steps.expect(prepared).toBeIncluded({ on: await stage.bestNode(first), ...within(ROUND_SECONDS) });
 }
 
-/** The price of storage rises by at most an eighth in an epoch, rounded up. */
+/**
+ * Returns the fee reserve, in percent, that covers these epochs. The storage price rises by at most an eighth per
+ * epoch, rounded up.
+ */
 function reserveFor(price: number, epochs: number): number {
   let highest = price;
   for (let epoch = 0; epoch < epochs; epoch++) highest = Math.ceil((highest * 9) / 8);
   return price === 0 ? 0 : Math.ceil((highest * 100) / price) - 100;
 }
 
-/** Fails the sentence if its work takes longer than this. */
+/** Fails the Gherkin step if its action takes longer than this. */
 function limited(action: Action, seconds: number): Action {
   return async (stage) => {
     let isDone = false;

@@ -6,7 +6,7 @@ import { type Action, acting, onLogos, type Phrase, planning } from "../phrase.t
 import { within, wrongSentence } from "../sentence.ts";
 import type { GasRecord, Holder, Stage } from "../stage.ts";
 
-/** The numbers of the specification of the fee market. */
+/** The constants from the specification of the fee market. */
 const GENESIS_PRICES = { execution: 1, storage: 1 };
 const TARGET_GAS = 1_596_730n;
 const TRANSFER_GAS = 590;
@@ -144,7 +144,7 @@ async function recordPrices(stage: Stage, node: StepNode, slots: number, seconds
   const next = node.chain().height;
   const look = async () => {
     const blocks = node.chain().blocks.slice(1);
-    // A node forgets the prices of old blocks, so each is read as soon as it is there.
+    // Read each block's gas prices as soon as the block appears, because a node forgets the prices of old blocks.
     for (const block of blocks.filter(({ id }) => !known.has(id))) {
       const { execution, storage } = await node.gasPrices(block);
       const operations = await node.operations(block);

@@ -5,7 +5,7 @@ import type { Cast } from "../cast.ts";
 import { acting, onLogos, type Phrase, planning, whole } from "../phrase.ts";
 import { within, wrongSentence } from "../sentence.ts";
 
-/** The node's own tests pay no reserve, and don't wait for a free note unless the sentence says so. */
+/** The default funding options, as in the node's own tests: no fee reserve, and no wait for a free note. */
 const AT_ONCE = { reservePercent: 0, ...within(0) };
 /** The limit on payments, so that a mistyped number doesn't exhaust the memory. */
 const MOST_PAYMENTS = 100_000;
@@ -32,7 +32,7 @@ export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
   ),
   planning(
     "I fund {int} transactions paying {int} LGO from node {node} wallet to wallet {wallet} retrying every {int} seconds for {int} seconds each as prefix {string}",
-    // The sentence's pause is ignored: the step retries at the usual polling interval.
+    // The pause that the Gherkin step specifies is ignored. The step retries at the usual polling interval.
     (cast, count, amount, node, to, _pause, seconds, prefix) => {
       const aliases = numbered(cast, prefix, count);
       const options = { ...AT_ONCE, ...within(seconds) };
@@ -43,7 +43,7 @@ export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
       };
     },
   ),
-  // The node's own wallet pays, whichever wallet the sentence names.
+  // The node's own wallet pays, whichever wallet the Gherkin step names.
   acting(
     "I fund an inscription transaction from wallet {wallet} via node {node} as {alias}",
     async ({ transactions }, _, node, alias) =>

@@ -63,7 +63,10 @@ export const NODE_PHRASES: readonly Phrase[] = [
   planning("I stop all k8s manual nodes", stopAll),
 ];
 
-/** @param waits false if the sentence ends as soon as the node answers */
+/**
+ * Declares a node, and returns the action that starts it.
+ * @param waits false if the step ends as soon as the node answers
+ */
 function start(cast: Cast, name: string, peerNames: readonly string[], waits = true): Action {
   const { downloads, onlineSeconds, patch, from } = cast.starts;
   const isNew = !cast.nodes.includes(name);
@@ -166,7 +169,7 @@ function save(cast: Cast, name: string, nodes: readonly string[]): Action {
     );
   }
   if (nodes.length === 0) throw wrongSentence("no node has been started", "Start one before the snapshot.");
-  // A feature may use a name again, but a run keeps each snapshot.
+  // Add the line number if a snapshot's name is reused, because the run keeps every snapshot.
   const folder = cast.snapshots.has(name) ? `${name}-${cast.at.split(":").at(-1)}` : name;
   cast.snapshots.set(name, nodes);
   return async (stage) => {

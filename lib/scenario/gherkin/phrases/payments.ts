@@ -7,9 +7,9 @@ import { within, wrongSentence } from "../sentence.ts";
 import type { Holder, Stage } from "../stage.ts";
 import { transferFunds } from "./funding.ts";
 
-/** No transaction has this many outputs, so the step refuses it. */
+/** More outputs than a transaction can have. A step that asks for this many is rejected. */
 const TOO_MANY = 256;
-/** The time that the transactions of a drain get to be included, in seconds. */
+/** The time limit, in seconds, for including the transactions that empty a wallet. */
 const DRAIN_SECONDS = 600;
 
 export const PAYMENT_PHRASES: readonly Phrase[] = [

@@ -8,7 +8,7 @@ import type { Stage } from "../stage.ts";
 import { send } from "./payments.ts";
 
 const TOOL = "logos-blockchain-tools-api";
-/** The deadlines of the node's own tests, in seconds. */
+/** The deadlines that the node's own tests use for a payment and for a provider's declaration, in seconds. */
 const PAYMENT_SECONDS = 120;
 const DECLARATION_SECONDS = 30;
 

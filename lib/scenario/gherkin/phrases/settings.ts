@@ -98,7 +98,7 @@ function setCapacity(cast: Cast, count: number): void {
 function setCoefficient(cast: Cast, part: "numerator" | "denominator", text: string): void {
   cast.slotCoefficient[part] = whole(`the ${part}`, text);
   const { numerator, denominator } = cast.slotCoefficient;
-  // The next sentence may still change the other part of the fraction.
+  // Don't validate the fraction yet, because the next Gherkin step may still change its other part.
   cast.f = cast.sited(numerator / denominator);
 }
 
@@ -142,7 +142,7 @@ function yamlOrText(text: string): Json {
     return parse(text, exact, { logLevel: "error", intAsBigInt: true }) as Json;
   } catch (thrown) {
     if (thrown instanceof CodedError) throw thrown;
-    // The node's own tests take whatever isn't YAML as text.
+    // Treat anything that isn't valid YAML as plain text, as the node's own tests do.
     return text;
   }
 }

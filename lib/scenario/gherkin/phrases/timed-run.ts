@@ -11,19 +11,22 @@ const BACKENDS = {
   kubernetes: "k8s",
 } as const;
 
-/** A token of a plan's wallets is this many LGO on real nodes. */
+/** On real nodes, one token in a plan's wallets is this many LGO, the chain's currency unit. */
 const LGO_PER_TOKEN = 100_000;
 /** Wallets have this many tokens by default. */
 const USUAL_TOKENS = 100;
 
-/** Phrases for a network, its load and a duration. Such a run has no steps; the plan's expectations judge it. */
+/**
+ * The step definitions for a timed run: a network, its load and a duration. Such a run has no scripted steps, and the
+ * plan's expectations judge it.
+ */
 export const TIMED_RUN_PHRASES: readonly Phrase[] = [
   planning("deployer is {string}", (cast, text) => {
     cast.needs.add(
       BACKENDS[known("backend", text.trim().toLowerCase(), Object.keys(BACKENDS)) as keyof typeof BACKENDS],
     );
   }),
-  // This phrase does nothing, because the command line always chooses the backend.
+  // This Gherkin step does nothing, because the command line always chooses the backend.
   planning("we have a CLI deployer specified", () => undefined),
   planning("topology has {int} validators", (cast, count) => {
     cast.timedRun.add("topology");
@@ -52,7 +55,7 @@ export const TIMED_RUN_PHRASES: readonly Phrase[] = [
     if (timedRun.has("run")) throw wrongSentence("a scenario has only one run", "Write a second scenario.");
     timedRun.add("run");
   }),
-  // This phrase needs no step, because the run's verdict already says whether the scenario succeeded.
+  // This Gherkin step does nothing, because the run's verdict already says whether the scenario succeeded.
   planning("scenario should succeed", ({ timedRun }) => {
     if (!timedRun.has("run"))
       throw wrongSentence("the scenario has not been run", 'Add "When run scenario" before this.');
@@ -60,8 +63,9 @@ export const TIMED_RUN_PHRASES: readonly Phrase[] = [
 ];
 
 /**
- * Converts LGO to tokens, but leaves each wallet enough to pay with. As tokens, the funds of the node's own tests would
- * outweigh all stakes. Every real node has the wallets' keys, so all nodes would then propose in the same slots.
+ * Converts an amount in LGO to tokens, but leaves each wallet enough to pay with. Without the conversion, the funds in
+ * the node's own tests would outweigh all stakes. Every real node has the wallets' keys, so all nodes would then
+ * propose in the same slots.
  */
 function tokensFor(funds: number, users: number): number {
   return Math.min(funds, Math.max(Math.floor(funds / LGO_PER_TOKEN), USUAL_TOKENS * users));

@@ -10,7 +10,7 @@ import type { Stage } from "../stage.ts";
 import { lastWritten } from "../write-ahead-log.ts";
 import { send } from "./payments.ts";
 
-/** The key under which a node saves its mempool, and the time that it gets for that, in seconds. */
+/** The database key under which a node saves its mempool, and the time limit for saving it, in seconds. */
 const MEMPOOL_KEY = "recovery/mempool";
 const SAVING_SECONDS = 5;
 
@@ -85,7 +85,7 @@ export const TRANSACTION_PHRASES: readonly Phrase[] = [
       const all = withPrefix(cast, prefix);
       return async (stage) => {
         const transactions = all(stage);
-        // Two equal payments from the same note are one transaction.
+        // Check that the ids differ, because two equal payments from the same note would be the same transaction.
         stage.steps
           .expect(new Set(transactions.map(({ id }) => id)).size, "the number of different ones")
           .toBe(transactions.length);
@@ -158,7 +158,10 @@ function tryInvalid(cast: Cast, alias: string, node: string): Action {
   };
 }
 
-/** Checks that a transaction stays absent. Counts the lowest node's blocks from when no mempool has the transaction. */
+/**
+ * Checks that a transaction stays out of the chain for some blocks. They are counted on the lowest node, from the time
+ * at which no mempool has the transaction.
+ */
 function staysAbsent(stage: Stage, alias: string, blocks: number, seconds: number): Promise<void> {
   const nodes = stage.all();
   const transaction = stage.transaction(alias);
@@ -194,7 +197,7 @@ async function isSaved(stage: Stage, node: StepNode, alias: string): Promise<voi
     const logs = (await $`find ${node.folder}/state -name ${"[0-9]*.log"}`).lines().filter(Boolean).sort();
     let saved: Buffer | undefined;
     for (const log of logs) {
-      // The output of a command is text.
+      // Read the binary file as base64, because a command's output is decoded as text.
       saved = lastWritten(Buffer.from((await $`base64 < ${log}`).stdout, "base64"), MEMPOOL_KEY) ?? saved;
     }
     const holds = saved?.includes(hash) ?? false;

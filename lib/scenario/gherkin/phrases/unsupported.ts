@@ -4,7 +4,7 @@ const ZONES = "it needs the node's zone library, which only Rust can call";
 const PUBLIC = "it needs a public network";
 const BY_HAND = "it needs a person who writes commands for the node's Rust harness";
 
-/** Phrases that begin an unsupported kind of test. The other sentences of such a scenario aren't read. */
+/** Step definitions that begin an unsupported kind of test. The remaining steps of such a scenario aren't read. */
 export const UNSUPPORTED_PHRASES: readonly Phrase[] = [
   skipping("I start nodes with wallet and sequencer resources:", ZONES),
   skipping("I start zone sequencer {string}( with indexer)", ZONES),

@@ -11,7 +11,7 @@ import { type Holder, READY_SECONDS, type Stage } from "../stage.ts";
 
 type Relation = "at least" | "at most" | "exactly";
 
-/** The notes that a check counts, as options of `notes`. */
+/** Maps each state of notes that a Gherkin step can ask about to the options of `wallet.notes`. */
 const STATES = {
   "on-chain": {},
   encumbered: { promised: true },
@@ -25,7 +25,7 @@ interface Holdings {
   readonly state?: keyof typeof STATES;
 }
 
-/** The time that the transactions of a check of fees get to be included, in seconds. */
+/** The time limit, in seconds, for including the transactions whose fees are checked. */
 const FEES_SECONDS = 120;
 
 export const WALLET_PHRASES: readonly Phrase[] = [
@@ -81,7 +81,7 @@ export const WALLET_PHRASES: readonly Phrase[] = [
       const on = await stage.bestNode(holders[0] as Holder);
       if (sent.length > 0) await stage.steps.expect(sent).toBeIncluded({ on, ...within(FEES_SECONDS) });
       const fees = sumBy(sent, ({ fee }) => fee);
-      // A node's wallet follows its chain a moment later.
+      // Wait for the balance, because a node's wallet lags slightly behind its chain.
       await stage.steps
         .expect(stage.planned(SPONSOR))
         .toHaveBalance(count * value - fees, { on, ...within(FEES_SECONDS) });
@@ -94,7 +94,7 @@ export const WALLET_PHRASES: readonly Phrase[] = [
       "own" in role && role.own === "stakeWallet" ? [] : name,
     );
     return async (stage) => {
-      // Embedded nodes have no wallets of their own.
+      // Skip the nodes' own wallets if the nodes are embedded, because those have none.
       const hasOwn = stage.steps.ctx.nodeKind.chain?.services !== undefined;
       for (const holder of names.map((name) => stage.holder(name))) {
         if (holder.isOwn && !(hasOwn && holder.home.shouldRun)) continue;
@@ -124,7 +124,8 @@ async function holds(
     (relation === "at most" || found >= limit) && (relation === "at least" || found <= limit);
   const look = async (): Promise<Sight> => {
     const majority = stage.majority(holder);
-    // The check may fail only at a shared tip, so every poll allows the nodes extra time to agree.
+    // Extend the deadline while the nodes disagree on the tip, because the check may fail only at a tip that they
+    // share.
     if (!majority.node) return { ...majority, graceMs: 1_000 * READY_SECONDS };
     const on = holder.isOwn ? holder.home : majority.node;
     const notes = await holder.wallet.notes({ on, ...STATES[state] });

@@ -1,4 +1,6 @@
-/** Checks a project file whole, also the presets that a command doesn't use. It runs without a type check. */
+/**
+ * Validates a whole project file, including presets that the command doesn't use, because nothing type-checks the file.
+ */
 
 import { DURATION_HINT, parseDuration } from "../../../core/duration.ts";
 import { errorText } from "../../../core/errors.ts";

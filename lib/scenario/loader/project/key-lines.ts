@@ -1,6 +1,6 @@
 /** Finds the lines of keys in the object literals of a source text, since a loaded object no longer knows them. */
 
-/** Comments, texts in quotes, words and single signs. */
+/** Matches one token of source code: a comment, a string literal, a word or a single symbol. */
 const TOKEN = /\/\/.*|\/\*[^]*?\*\/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\[^]|[^`\\])*`|[\p{L}\d_$]+|\S/gu;
 
 export interface WrittenKey {
@@ -40,7 +40,7 @@ export function lineOf(keys: readonly WrittenKey[], path: readonly string[]): nu
   return [...tails, ...heads].map((part) => keys.findLast(isAt(part))).find((key) => key)?.line;
 }
 
-/** Returns the keys that repeat one of the same literal. JavaScript would drop the earlier value silently. */
+/** Returns the keys that occur twice in one object literal. JavaScript would silently drop the earlier value. */
 export function repeatedKeys(keys: readonly WrittenKey[]): readonly WrittenKey[] {
   const same = Map.groupBy(keys, ({ literal, path }) => `${literal} ${path.at(-1)}`);
   return [...same.values()].flatMap((all) => all.slice(1));

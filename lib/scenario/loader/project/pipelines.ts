@@ -30,7 +30,10 @@ export const PIPELINES: ReadonlyMap<string, Pipeline> = new Map([
   ["gitlab", { file: ".gitlab-ci.yml", template: "gitlab.yml", beside: { file: INCLUDED, advice: includeAdvice } }],
 ]);
 
-/** The node's release profile optimises the whole program at once, which would repeat most work for the second commit. */
+/**
+ * The command that builds the node in CI. It turns off link-time optimisation, which would repeat most of the work when
+ * a second commit is built.
+ */
 const NODE_BUILD = `CARGO_PROFILE_RELEASE_LTO=false CARGO_PROFILE_RELEASE_CODEGEN_UNITS=16 ${CARGO_BUILD} && echo target/release/logos-blockchain-node`;
 
 interface Repository {
@@ -46,7 +49,7 @@ export function pipelineText(template: string, { scenarios, isNode, isIncluded }
   const conditions: Record<string, boolean> = { node: isNode, scenarios: !isNode, included: isIncluded };
   const values: Record<string, string> = {
     TESTS: pathWord(scenarios),
-    // The jobs run in the repository's root, from where they wouldn't find the project file of another folder.
+    // Pass `--config`, because CI jobs run in the repository's root and wouldn't find a project file in another folder.
     CONFIG: scenarios === "." ? "" : ` --config ${pathWord(`${scenarios}/${PROJECT_FILE}`)}`,
     BUILD: NODE_BUILD,
     INPUTS,

@@ -11,13 +11,13 @@ export function pointerOf(feature: string): string {
   return `${feature}.project`;
 }
 
-/** Returns the project file that a feature's pointer names; undefined without a pointer. */
+/** Returns the project file that is named in the pointer file beside a copied feature; undefined if there is none. */
 export function pointedProject(feature: string): string | undefined {
   const path = attempt(() => readFileSync(pointerOf(feature), "utf8"))?.trim();
   return path ? resolve(dirname(feature), path) : undefined;
 }
 
-/** Returns the texts of the pointers that copies of these loaded files need, by their paths. */
+/** Returns the pointer files that tell copies of these features where their project file is, as texts by path. */
 export function pointersFor(files: readonly string[], namedProject: string | undefined): ReadonlyMap<string, string> {
   const pointers = new Map<string, string>();
   for (const feature of files.filter((file) => file.endsWith(".feature"))) {
