@@ -30,7 +30,7 @@ test("the chaos scenario passes, heals its restarts and leaves nothing", (t) =>
     const starts = events.filter((event) => event.type === "node.started").length;
     assert.equal(report.inventory.items.filter(({ kind }) => kind === "process").length, starts);
 
-    // Despite the restarts, the feed recorded the same blocks as every node's store holds.
+    // Despite the restarts, the blocks that the run recorded are the same as those in every node's store.
     const recorded = recordedBlocks(events);
     const views = new Map(
       events.flatMap((event) => (event.type === "chain.view" ? [[event.node, event] as const] : [])),

@@ -20,7 +20,7 @@ export default scenario("own").topologyWith((t) => t.validators(3)).withRunDurat
 }
 
 test(
-  "explore saves a shrunk scenario for a planted bug and runs it first next time, and bisect marks its failure as bad",
+  "explore finds a planted bug, saves a shrunk scenario and runs it first next time, and bisect calls that scenario's failure bad",
   MAIN_PATH,
   async (t) => {
     const cwd = scratch(t);
@@ -81,7 +81,7 @@ test("sometimes() is judged over the whole search, also across shards, and a pas
   assert.deepEqual(readdirSync(join(cwd, ".nomos-run/runs")), []);
 });
 
-test("shrink keeps custom code and resets its variables per run, and Ctrl-C keeps the best result", async (t) => {
+test("shrink keeps a scenario's custom code and resets its variables for each run, and Ctrl-C keeps the smallest scenario so far", async (t) => {
   const cwd = scratch(t);
   const workload = '{ name: "first", async start() { if (++starts === 1) throw new Error("broken"); } }';
   const file = writeHealthy(

@@ -25,7 +25,8 @@ test("--debug shows the stack of an error inside a run, also in a child process"
     const { code, stderr } = await run("--debug", ...flags);
     assert.equal(code, 3);
     assert.match(stderr, /stack of the run's TypeError:\n\s+at \S*refusesKeys/);
-    // Only the run knows which secrets to hide in a message.
+    // --debug must not print the error's message, because only the process that runs the scenario knows which secrets
+    // to hide in it.
     assert.doesNotMatch(stderr, /no such key/);
   }
 });

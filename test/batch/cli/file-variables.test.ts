@@ -107,7 +107,7 @@ ${HEAD}export default stepped("${name}", async () => { throw new Error("key " + 
   }
 });
 
-test("a setting that a run changes gets a warning, and affects neither later runs nor the printed rerun command", async (t) => {
+test("if a scenario changes one of nomos-run's environment variables while it runs, the user gets a warning, and later runs and the rerun command are unaffected", async (t) => {
   const { say, cwd } = projectFolder(t, {
     "a.scenario.ts": `${HEAD}export default stepped("a", async (s) => {
   process.env.NOMOS_RUN_OUT = "elsewhere";

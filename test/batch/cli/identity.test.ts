@@ -61,7 +61,7 @@ const CHECKS = `${HEAD}export default stepped("checks", async ({ expect }) => {
 });`;
 const MEMORY = "a.failures/coverage.json";
 
-/** Returns a project in which the finding of this bug is marked to fail. */
+/** Returns a project in which a search has found this bug, and the saved finding is marked as an expected failure. */
 async function withMarked(t: TestContext, bug: string) {
   const project = projectFolder(t, { [FILE]: CHECKS });
   const explore = (BUG: string) =>
@@ -72,7 +72,7 @@ async function withMarked(t: TestContext, bug: string) {
   return { ...project, explore };
 }
 
-test("a .fail mark that was stored by line number survives edits, and covers no other call of the same helper", async (t) => {
+test("an expected-failure mark (.fail) that was stored by line number survives edits, and doesn't cover another call of the same helper", async (t) => {
   const { explore, edit } = await withMarked(t, "first");
   edit(MEMORY, /"bug": ".*"/, '"bug": "steps (line 5)"');
   assert.match(await explore("first"), /^exit [02].*failed as expected/s);
@@ -82,7 +82,7 @@ test("a .fail mark that was stored by line number survives edits, and covers no 
   assert.match(await explore("second"), /^exit 1/);
 });
 
-test("a .fail mark doesn't hide another check's failure if coverage.json is damaged or lost", async (t) => {
+test("an expected-failure mark (.fail) doesn't hide another check's failure if coverage.json is damaged or lost", async (t) => {
   const { cwd, explore, read, write } = await withMarked(t, "fees");
   for (const text of [read(MEMORY).slice(0, -9), "", '{ "nomos-run": "coverage 2" }']) {
     write(MEMORY, text);
@@ -94,7 +94,7 @@ test("a .fail mark doesn't hide another check's failure if coverage.json is dama
   assert.match(await explore("votes"), /^exit 1.*steps \(votes, check/s);
 });
 
-/** Searches a project's file, and marks the finding to fail. */
+/** Runs `explore` on a project's scenario file, and marks the saved finding as an expected failure. */
 async function markFinding({ cwd, say, edit }: ReturnType<typeof projectFolder>, env: Record<string, string> = {}) {
   const explore = () => say(`explore ${FILE} --trials 1 --seed 1 --jobs 1 --shrink-budget 0s`, { env });
   assert.match(await explore(), /^exit 1/);
@@ -103,7 +103,7 @@ async function markFinding({ cwd, say, edit }: ReturnType<typeof projectFolder>,
   return explore;
 }
 
-test("a .fail mark follows a call whose arguments a formatter wraps, and covers no new call above it", async (t) => {
+test("an expected-failure mark (.fail) stays with its call when a formatter wraps the arguments, and doesn't cover a new call above it", async (t) => {
   const project = projectFolder(t, { [FILE]: CHECKS });
   const env = { BUG: "second" };
   const explore = await markFinding(project, env);
@@ -114,7 +114,7 @@ test("a .fail mark follows a call whose arguments a formatter wraps, and covers 
   assert.match(await explore(), /^exit 1/);
 });
 
-test("a .fail mark covers a check whose label has a different 0x id in each run", async (t) => {
+test("an expected-failure mark (.fail) still applies if the check's label has a different 0x id in each run", async (t) => {
   const steps = '({ expect }) => expect(1, "tx 0x" + process.env.TX).toBe(2)';
   const env = { TX: "1fab22cd" };
   const explore = await markFinding(projectFolder(t, { [FILE]: `${HEAD}export default stepped("a", ${steps});` }), env);

@@ -45,7 +45,7 @@ test("prune keeps a user's folder whose name looks like a temporary one", async 
   assert.equal(read(notes), "mine");
 });
 
-test("every command uses the folder of results that the project's variables name", async (t) => {
+test("every command uses the results folder that the project file sets with NOMOS_RUN_OUT", async (t) => {
   const config = 'export default { backend: "sim", env: { NOMOS_RUN_OUT: "results" } };';
   const { say } = projectFolder(t, { "a.scenario.ts": failing, "nomos.config.ts": config });
   await say("run");

@@ -102,7 +102,7 @@ test("list, recheck, replay and bisect treat a test marked to fail as the run co
   }
 });
 
-test("a comparison warns of tests that it can't tell apart", async (t) => {
+test("the diff command warns if two tests have the same title, so that it can't tell them apart", async (t) => {
   const { cwd, run } = project(t, `export const all = [1, 2].map(() => judged("twin", () => "passed").build());`);
   assert.equal((await run("--seed", "1", "--out", "main")).code, 0);
   const { stderr } = await nomosRun(t, ["diff", "main", "main"], { cwd });

@@ -9,7 +9,7 @@ export const [a, b, c] = ["a", "b", "c"].map((name) =>
   scenario(name).topologyWith((t) => t.validators(1)).steps(({ nodes, expect }) => expect(nodes).toReachHeight(1)).build());
 `;
 
-test("orders jobs and divides shards by recorded times, and refuses to join shards of different records", async (t) => {
+test("run orders parallel jobs and divides shards by recorded durations, and summary refuses shards that used different durations", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "three.scenario.ts"), THREE);
   const run = (...flags: string[]) => nomosRun(t, ["run", ".", "--backend", "sim", "--no-report", ...flags], { cwd });

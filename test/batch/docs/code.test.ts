@@ -51,7 +51,7 @@ test("all TypeScript in README and docs compiles", MAIN_PATH, async (t) => {
 
 test("complete scenarios in README and docs can be planned, and simulated where possible", async (t) => {
   const seen = new Set<string>();
-  // The tests of the guides simulate these, with the commands of their pages.
+  // The tests of the guides already simulate these examples, by running the commands on their pages.
   const examples = GUIDES.flatMap(actionsOf).filter(
     ({ kind }, i, actions) => kind === "save" && actions[i + 1]?.text.includes("--backend sim"),
   );
@@ -62,7 +62,8 @@ test("complete scenarios in README and docs can be planned, and simulated where 
       const plan = await ask(["plan", "shown.scenario.ts", "--json", "--seed", "docs"], { cwd });
       assert.equal(plan.code, 0, plan.stderr);
       const { digest, plan: planned } = JSON.parse(plan.stdout) as { digest: string; plan: Plan };
-      // Several pages show one scenario, and a user's own programs can't be simulated.
+      // Skip a scenario that another page has already shown, and one with a user's own programs, which can't be
+      // simulated.
       if (seen.has(digest) || /withNodeKind|\.service\(/.test(text)) return;
       seen.add(digest);
       if (examples.some((example) => example.at === at)) return;

@@ -3,7 +3,7 @@ import test from "node:test";
 import { followGuide } from "../../support/guides/follow.ts";
 import { scratch } from "../../support/program.ts";
 
-/** What the page says that each of its commands prints, in their order. */
+/** The output that the tutorial promises for each of its commands, in order. */
 const PRINTED = [
   [/wrote first\.scenario\.ts/, /nomos-run first\.scenario\.ts --backend sim .*simulat/],
   [/3 validators/, /star/],

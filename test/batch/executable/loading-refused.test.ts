@@ -53,7 +53,7 @@ test("a built-in module needs no npm: prefix and no installation", async (t) => 
   }
 });
 
-test("an error in the project file names the project file", async (t) => {
+test("if nomos.config.ts throws, the error blames the project file", async (t) => {
   const { say } = projectFolder(t, { "a.scenario.ts": PLAIN, "nomos.config.ts": 'throw new Error("no");' });
   assert.match(await say("plan a.scenario.ts"), /the project file threw Error: no/);
 });

@@ -73,7 +73,7 @@ test("a copied run opens by its folder's name, as the current folder, and by its
   assert.match((await ask(["why", ".."], { cwd: join(cwd, "colleague/logs") })).stdout, OPENED);
 });
 
-test("a folder that isn't a run doesn't hide a run whose id begins with that folder's name", async (t) => {
+test("a run can be opened by the start of its id, even if an unrelated folder has that name", async (t) => {
   const cwd = copies(t, ".nomos-run/runs/sim-1");
   mkdirSync(join(cwd, "sim"));
   assert.match((await ask(["why", "sim"], { cwd })).stdout, OPENED);

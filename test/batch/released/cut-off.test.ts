@@ -5,7 +5,7 @@ import test, { type TestContext } from "node:test";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";
 
-/** A run that passed. Once it is cut off, no command may show it as passed. */
+/** The original run passed. Once its event stream is truncated, no command may show it as passed. */
 const PASSED = join(import.meta.dirname, "d27e257/sim-additions");
 const STREAM = readFileSync(join(PASSED, "events.ndjson"), "utf8");
 
@@ -22,7 +22,7 @@ function copyWith(t: TestContext, stream: string | null, { hasReport = false } =
 async function assertCutOff(command: ReturnType<typeof copyWith>, stream: string): Promise<void> {
   const why = await command("why");
   assert.deepEqual([why.code, why.stderr], [0, ""]);
-  // With all its events, the run lacks only run.json.
+  // If no event is missing, the run lacks only run.json, and is called incomplete instead of cut off.
   const state = stream === STREAM ? "INCOMPLETE" : "CUT OFF";
   assert.match(why.stdout, new RegExp(`^${state} {2}additions, run \\S+\\n {2}\\S`));
   assert.doesNotMatch(why.stdout, /passed|never reached the chain/i);
@@ -39,9 +39,9 @@ async function assertCutOff(command: ReturnType<typeof copyWith>, stream: string
   assert.deepEqual([verdict, transactions.length], ["cut off", whole.filter((l) => l.includes('"tx.planned"')).length]);
 }
 
-test("why, report and export open a run that was cut off at any point, and never show it as passed", async (t) => {
+test("the commands why, report and export open a run whose events are truncated at any point, and never show it as passed", async (t) => {
   const types = new Set([...STREAM.matchAll(/"type":"[\w.]+"/g)].map(([type]) => type));
-  // Cut the stream inside the line after the first event of each type, and at two places within the drive.
+  // Truncate the stream inside the line after the first event of each type, and at two places within the stage `drive`.
   const ends = [...types].map((type) => STREAM.indexOf("\n", STREAM.indexOf(type)) + 20);
   for (const end of [0, 10, ...ends, STREAM.length >> 1, STREAM.indexOf("\n", STREAM.length >> 2) + 1]) {
     const stream = STREAM.slice(0, end);
@@ -55,7 +55,7 @@ test("a run counts as cut off if it has no events, or has a report but truncated
   await assertCutOff(copyWith(t, half, { hasReport: true }), half);
 });
 
-test("why names the stage in which a run was cut off, and still traces its nodes", async (t) => {
+test("the why command names the stage in which a run was cut off, and still traces its nodes", async (t) => {
   const command = copyWith(t, STREAM.slice(0, STREAM.length >> 1));
   assert.match(
     (await command("why")).stdout,

@@ -13,7 +13,10 @@ import { ask } from "../../support/ask.ts";
 import { MAIN_PATH } from "../../support/marks.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 
-/** The runs, with the verdicts of their build. A run without `scenario` has its own copy in `sources/`. */
+/**
+ * Runs that earlier builds stored, with the verdicts that those builds gave. A run without `scenario` has a copy of its
+ * scenario in `sources/`.
+ */
 const RUNS: readonly Released[] = [
   ...builtBy("5ceec8b", [
     { run: "local-pass", name: "smoke", verdict: "passed", seed: "9fd907812e2dfa8f", scenario: "smoke", nodes: 3 },
@@ -170,7 +173,7 @@ function plannedFaults(folder: string) {
   return planned.map((event) => ({ ...event, seq: 0, t: 0 }));
 }
 
-test("list shows name and seed of a cut-off run, replay repeats it, and other commands say what to do", async (t) => {
+test("list shows the name and seed of a run that was killed early, replay repeats it, and other commands say what to do", async (t) => {
   const cwd = stored(t);
   const folderOf = (run: string) => join(cwd, ".nomos-run/runs", run);
   for (const { run } of RUNS) {
@@ -248,7 +251,7 @@ test("a recorded plan keeps its digest unless a workload or expectation has gain
 });
 
 for (const { build, run, folder, name, verdict } of RUNS) {
-  test(`why, report and export open ${build}/${run}`, MAIN_PATH, async (t) => {
+  test(`the commands why, report and export open the stored run ${build}/${run}`, MAIN_PATH, async (t) => {
     const cwd = stored(t);
     const answer = async (...args: string[]) => {
       const { code, stdout, stderr } = await ask(args, { cwd });

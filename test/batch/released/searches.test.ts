@@ -8,7 +8,10 @@ import { EXECUTABLE, nomosRun, scratch } from "../../support/program.ts";
 
 const STORED = join(import.meta.dirname, "a2e2bdb7/scenarios");
 
-/** Makes one trial in a copy of the stored files. @param kept a file that the search must leave as it is */
+/**
+ * Runs a search of one trial in a copy of the stored files.
+ * @param kept a file that the search must leave as it is
+ */
 async function explored(t: TestContext, kept: string, words: string): Promise<SearchResult> {
   const cwd = scratch(t);
   cpSync(STORED, cwd, { recursive: true });

@@ -7,7 +7,7 @@ import { selftest, wrong } from "../../runs/selftest/run-selftest.ts";
 import { MAIN_PATH } from "../../support/marks.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 
-test("the listed expectation catches each misbehaviour, and healthy networks pass", async (t) => {
+test("in the selftest, each planted misbehaviour is caught by the check that is listed for it, and healthy networks pass", async (t) => {
   const cwd = scratch(t);
   const { code, passed, cases } = await selftest(t, cwd);
   assert.deepEqual(wrong(cases), []);
@@ -17,7 +17,7 @@ test("the listed expectation catches each misbehaviour, and healthy networks pas
     SELFTEST_CASES.map(({ name, caught }) => [name, caught?.expectation ?? null]),
   );
 
-  // Another process judges the recorded runs the same.
+  // Rechecking the recorded runs in another process must give the same verdicts.
   const runs = new Map(cases.map(({ name, runId }) => [name, runId]));
   assert.equal(readdirSync(join(cwd, ".nomos-run/runs")).length, SELFTEST_CASES.length);
   for (const [name, expected] of [

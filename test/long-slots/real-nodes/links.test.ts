@@ -14,8 +14,8 @@ import { undisturbed } from "../../support/undisturbed.ts";
 const STAND_IN = resolve(import.meta.dirname, "../../stand-in/logos-blockchain-node");
 
 /**
- * The partition outlasts the nodes' connections, so the run must dial again after it, as after the hub's restart. The
- * workload records each change in the nodes' numbers of peers.
+ * The partition lasts so long that the nodes' connections time out. So the run must reconnect the nodes afterwards, as
+ * it does after the hub's restart. The workload records each change in the nodes' numbers of peers.
  */
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("star")
@@ -54,7 +54,10 @@ export default scenario("alone")
   .build();
 `;
 
-/** A node that comes back has no connections until the run dials it, so a cut has none of its packets to drop. */
+/**
+ * A restarted node has no connections until the run reconnects it, so a partition that begins before then has no
+ * packets to drop.
+ */
 const CUT_AFTER_RESTART = `import { scenario } from "nomos-run";
 export default scenario("cut-after-restart")
   .topologyWith((t) => t.networkFull().validators(3).activeSlotCoeff(0.5).securityParam(40))
@@ -78,7 +81,7 @@ describe("real nodes behind relays", { concurrency: 3 }, () => {
       assert.match(effects.join(), /validator-0 has 1 of 2 peers/);
     }));
 
-  it("a node that starts while it is cut off may give up its download, and is started again", (t) =>
+  it("if a node starts during a partition and exits because it can't download the chain, the run starts it again", (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "alone.scenario.ts"), ALONE);
       const args = ["alone.scenario.ts", "--seed", "alone", "--node-bin", STAND_IN];

@@ -16,9 +16,12 @@ function program(folder: string, asNode: string): string {
   return path;
 }
 
-/** Shortens the minute of silence after a restart, which is too long for this run. */
+/** Shortens the minute for which the stand-in's peers ignore a restarted node, which is too long for this run. */
 const QUICK = `STAND_IN_PAUSE_FACTOR=0.05 exec ${LOGOS_NODE} "$@"`;
-/** Real nodes are silent for a minute after a restart, and nothing shortens that. So finality must take longer. */
+/**
+ * Real nodes ignore a peer for a minute after its restart, and no setting shortens that. So they need a larger k, which
+ * makes finality take longer.
+ */
 const K = REAL_NODE === undefined ? 9 : 40;
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("real")
@@ -42,7 +45,7 @@ describe("real nodes", { concurrency: 3 }, () => {
       writeFileSync(join(cwd, "real.scenario.ts"), SCENARIO);
       const env = {
         LOGOS_BLOCKCHAIN_NODE_BIN: program(cwd, QUICK),
-        // The node reads these, and would neither log its phases nor answer at its address.
+        // If the node inherited these variables, it would neither log its phases nor answer at its address.
         LOG_LEVEL: "ERROR",
         HTTP_HOST: "127.0.0.1:1",
       };
@@ -77,7 +80,7 @@ describe("real nodes", { concurrency: 3 }, () => {
   it("with --strict, a scenario with blobs is refused, and the hint names an alternative", async (t) => {
     const cwd = scratch(t);
     const env = { LOGOS_BLOCKCHAIN_NODE_BIN: LOGOS_NODE };
-    // --strict does not lengthen the run either, and a short run would be a third problem.
+    // With --strict, a run that is too short is refused instead of lengthened. A long duration avoids that extra error.
     const args = [scenario("data-availability"), "--strict", "--duration", "10m"];
     const { code, stderr } = await nomosRun(t, args, { cwd, env });
     assert.equal(code, 64);

@@ -14,7 +14,7 @@ const transfer = (tx: string, input: string, outputs: readonly [string, string, 
   outputs: outputs.map(([note, pk, value]) => ({ note, pk, value: String(value) })),
 });
 
-/** In block 1, a pays 40 to b. `more` is in block 2. */
+/** Records a run in which wallet a pays 40 to wallet b in block 1. Block 2 contains the transfer `more`, if given. */
 function recorded(options: { more?: ReturnType<typeof transfer>; a?: number; b?: number; pending?: number } = {}) {
   const { more, a = 60, b = 140, pending = 0 } = options;
   const recording = new Recording(plan).boot();

@@ -111,7 +111,7 @@ function sideBySide(lag: number): Recording {
   return recording;
 }
 
-test("with first-seen ties, the convergence check doesn't count the time in which branches are equally long", () => {
+test("if nodes break ties by the first block seen, the convergence check doesn't count the time in which branches are equally long", () => {
   const merged = (lag: number) => sideBySide(lag).block(21, { slot: 35 }).closed(40, 21);
   const judgement = judge(merged(0), 10_000, firstSeen);
   assert.equal(judgement.outcome, "passed", judgement.summary);
@@ -122,11 +122,11 @@ test("with first-seen ties, the convergence check doesn't count the time in whic
   assert.match(behind.findings[0] ?? "", /shared a chain 24.5s later, not counting 22s of ties/);
 });
 
-test("the convergence check is inconclusive if a first-seen tie lasts until the window closes", () => {
+test("the convergence check is inconclusive if nodes that prefer the first block seen are still on equally long branches at the end", () => {
   assert.equal(judge(sideBySide(0).closed(40, 20), 10_000, firstSeen).outcome, "inconclusive");
 });
 
-test("the convergence check passes in a run with first-seen ties and a kill", async () => {
+test("the convergence check passes in a run with a killed node, in which nodes break ties by the first block seen", async () => {
   const written = scenario("ties")
     .topologyWith((t) => t.networkFull().validators(4).tieBreak("first-seen").securityParam(30))
     .enableNodeControl()

@@ -79,7 +79,7 @@ function logged(slots: number, leaders: (slot: number) => readonly number[]): Re
   return recording.closed(slots, slots);
 }
 
-test("with first-seen ties, a node may lose all its ties, but not all its blocks", () => {
+test("if nodes break ties by the first block seen, the fair-share check accepts a node with few blocks, but not a node with none", () => {
   assert.equal(judge(logged(400, (slot) => [slot % 12 === 0 ? 3 : slot % 3])).outcome, "passed");
   assert.match(judge(logged(400, (slot) => [slot % 3])).summary, /^validator-3 led 0 blocks/);
 });

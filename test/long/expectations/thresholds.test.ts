@@ -73,7 +73,7 @@ test("the thresholds check is inconclusive when a node lacks a metric", () => {
   assert.match(judgement.summary, /validator-0 did not report it/);
 });
 
-test("a threshold can limit another expectation's figure, and a misspelt name lists the valid ones", () => {
+test("a threshold can limit a metric of another check, and a misspelt metric name gets a list of the valid names", () => {
   assert.equal(judge("agreement.highestFinal", ">=", 20).outcome, "passed");
   assert.equal(judge("agreement.highestFinal", ">", 20).summary, "agreement.highestFinal > 20: it was 20");
   const unknown = judge("agreement.highest", ">", 1);
@@ -81,7 +81,7 @@ test("a threshold can limit another expectation's figure, and a misspelt name li
   assert.match(unknown.summary, /the known figures are naturalConflict, nodes, highestFinal/);
 });
 
-test("the thresholds check refuses a figure of an expectation that the plan doesn't have", () => {
+test("the thresholds check refuses a limit on a metric of a check that isn't in the plan", () => {
   const component = componentFor({ subject: "transaction-inclusion.inclusionP99Ms", op: "<", limitMs: 1 });
   assert.match(
     thresholds.planning?.object?.(optionsOf(thresholds, component.options), plan, {} as never)[0]?.message ?? "",
@@ -144,7 +144,7 @@ async function outcomeOf(...limits: readonly string[]) {
   return { outcome: judged?.outcome, summary: judged?.summary, figures: judged?.figures, limits: judged?.limits };
 }
 
-test("thresholds on figures, percentiles, node metrics and custom metrics work in a full run", async () => {
+test("thresholds work in a full run on metrics of checks, on percentiles, on node metrics and on custom metrics", async () => {
   const judged = await outcomeOf(
     "transaction-inclusion.inclusionP90Ms < 30s",
     "last(consensus_tip_height) > 10",

@@ -164,7 +164,10 @@ function* variantsOf<T>(valid: T): Generator<T> {
 }
 
 let calls = 0;
-/** With few rounds, every fifth call is tried, so that the odd values take turns. */
+/**
+ * Decides whether to try the next call. A short test run tries only every fifth call, which still covers each odd value
+ * in turn.
+ */
 const isTried = () => calls++ % 5 < repeats({ few: 1, usual: 5 });
 
 function base(name: string): ScenarioBuilder {

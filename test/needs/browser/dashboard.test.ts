@@ -134,7 +134,8 @@ test("the report's first screen explains a run", async (t) => {
     const tile = both.locator(".tile", { hasText: "p50 latency" }).locator("strong.failed");
     assert.equal(await tile.innerText(), `+${Math.round((100 * (b - a)) / a)} %`);
     assert.deepEqual(await part(both, "Both runs").locator(".u-legend").allTextContents(), ["AB", "AB", "AB", "AB"]);
-    // On common axes, the same limit is at the same height, and the shorter run has the shorter lanes.
+    // Both runs' charts share their axes, so the same limit is at the same height, and the shorter run has shorter
+    // bars.
     const limits = await part(both, "Timeline").locator(".limit").all();
     const [left, right] = await Promise.all(limits.map((limit) => limit.getAttribute("style")));
     assert.equal(must(left, "a limit"), right);

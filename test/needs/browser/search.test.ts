@@ -140,7 +140,8 @@ export default scenario("one").topologyWith((t) => t.validators(1).slotDuration(
   assert.deepEqual(troubles, []);
 }
 
-// The second shard has no trial or upgrade. The first run of each build already shows its panics.
+// The second shard runs no trials and no upgrades, which saves time. The first run of each build already shows its
+// panics.
 test("a comparison's page shows both builds side by side, with the new finding first and marked as private", (t) =>
   assertComparison(t, "--shard", "2/2", "--jobs", "1"));
 

@@ -112,7 +112,7 @@ test("limits a node's bandwidth to its peers, also after a restart", async (t) =
   await cluster.control.restart(b);
   isNarrow(await received(cluster, c, b));
 
-  // The fault ends even if its target is dead, whatever state it restarts from.
+  // Ending the bandwidth limit must work while the node is dead, and the node must have no limit once it starts again.
   await cluster.control.kill(b);
   await act.end?.(ctx);
   await cluster.control.start(b);

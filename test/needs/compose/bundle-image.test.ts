@@ -43,7 +43,7 @@ test("build-image packages real nodes from a bundle, with and without a base ima
   };
   t.after(() => docker("image", "rm", "-f", `${image}:bundle`));
   const first = /:bundle is ready: (sha256:\w+)/.exec(await build())?.[1] ?? assert.fail();
-  // Forcing a build moves the name to the new image.
+  // The forced build below moves the tag to a new image, so remove the first image by its id.
   t.after(() => docker("image", "rm", "-f", first));
   assert.match(await build(), /:bundle already exists: sha256:/);
   assert.match(await build("--force"), /:bundle is ready: sha256:/);

@@ -104,7 +104,7 @@ test("silently drops all packets between two peers without affecting other peers
   if (seen) assert.deepEqual(await seen.lines(), []);
   const inForce = await filters.inForce(a.container);
   assert.deepEqual(inForce?.incoming, [{ from: b.address, loss: 1, seen: 0, dropped: 0 }], "b itself sent nothing");
-  // The count includes 100 datagrams and the attempts on two connections.
+  // The dropped packets include the 100 datagrams, and at least one packet on each of the two TCP connections.
   assert.ok((inForce?.outgoing[0]?.dropped ?? 0) >= 102, `${inForce?.outgoing[0]?.dropped} packets`);
 
   await timed(t, "healed", () => Promise.all([a, b].map(({ container }) => filters.apply(container, CLEAR))));
@@ -134,7 +134,8 @@ test("a one-way partition still lets datagrams through in the opposite direction
 });
 
 test("a loss rate of 0.3 drops about 30% of 2,000 datagrams", async (t) => {
-  // Other tests cut a from b. Their connections may still retransmit, which the rule would count.
+  // Use peer c instead of a. Other tests partition a from b, and this rule would count the retransmissions of their
+  // connections.
   const network = await borrow(t, ["c", "b"]);
   const [c, b] = network.peers as [Peer, Peer];
   const atB = await counter(b, c);

@@ -85,8 +85,8 @@ export async function killWhileImageIsMade(t: TestContext): Promise<void> {
 }
 
 /**
- * Starts a run and kills its guardian and deputy, then its runner. `ps` must list what is left in the engine, and
- * `clean` must remove it.
+ * Starts a run, kills its guardian and the guardian's backup process, and then kills its runner. `ps` must list what is
+ * left in the Docker Engine, and `clean` must remove it.
  */
 export async function killGuardianFirst(t: TestContext, n: number): Promise<void> {
   const cwd = scratch(t);

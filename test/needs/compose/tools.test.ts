@@ -40,7 +40,7 @@ test("runs the network tools with only CAP_NET_ADMIN, and removes their containe
   const work = { network: "none", capabilities: ["NET_ADMIN"], script, args: ["two words"] };
   const { code, said } = await runTools(engine, options, work);
   assert.equal(code, 3);
-  // CAP_NET_ADMIN is number 12.
+  // CAP_NET_ADMIN is bit 12 of the capability mask.
   assert.equal(said, `two words\nCapEff:\t${(1 << 12).toString(16).padStart(16, "0")}\n`);
   await assert.rejects(runTools(engine, options, { ...work, network: "container:nomos-run-nobody" }), {
     code: "NR-DOCKER-REFUSED",

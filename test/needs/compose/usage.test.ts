@@ -20,7 +20,8 @@ test("reports a node's resource usage after every start, but not while it is sto
     for (let isOver = false; !isOver; isOver = await Promise.race([ended, Promise.resolve(false)])) {
       looks.push(await cluster.usage?.("validator-0"));
     }
-    // A dying process gives its memory back page by page, so any amount is right, except the 0 of a removed container.
+    // A dying process releases its memory page by page, so accept any amount except 0, which a removed container
+    // reports.
     for (const look of looks) if (look) assert.ok(look.cpuSeconds > 0 && look.privateBytes > 0, JSON.stringify(look));
     assert.equal(await cluster.usage?.("validator-0"), null);
     await cluster.control.start("validator-0");

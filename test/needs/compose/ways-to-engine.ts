@@ -52,7 +52,7 @@ export async function virtualEngine(t: TestContext): Promise<string> {
   const disguise = () =>
     new Transform({
       transform: (chunk: Buffer, _encoding, done) =>
-        // The length must stay the same, since the answer's header states it.
+        // The fake kernel version must be as long as the real one, because the response's Content-Length is unchanged.
         done(null, Buffer.from(chunk.toString("latin1").replaceAll(release(), "9".repeat(release().length)), "latin1")),
     });
   await listening(

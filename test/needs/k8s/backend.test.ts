@@ -87,7 +87,7 @@ async function holdClaimsPending(
 }
 
 describe("pods", { concurrency: 2 }, () => {
-  it("the k8s backend copies the state of one node to another, although each loses its pod", () =>
+  it("the k8s backend copies the state of one node to another, even if stopping a node deletes its pod", () =>
     copiesStates((plan) => startWith({ outages: "pod" }, plan)));
 
   for (const outages of ["process", "pod"] as const) {

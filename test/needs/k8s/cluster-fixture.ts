@@ -26,7 +26,10 @@ export const helm = (line: string) => tool("helm", line.split(" "));
 
 export const ON_K8S = ["--deployer", "k8s"];
 export const FAST = [...ON_K8S, "--profile", "fast"];
-/** As short as {@link FAST}, with half as many slots. A busy API server can't carry four blocks a second. */
+/**
+ * Flags for a run that is as short as with {@link FAST}, but has half as many slots, because a busy API server can't
+ * relay four blocks a second.
+ */
 export const CALM = [...FAST, "--set", "consensus.slotMs=500", "--set", "consensus.k=20"];
 /** For runs whose images exist only in the cluster. */
 export const NO_DOCKER = { DOCKER_HOST: "unix:///nowhere.sock" };

@@ -83,7 +83,7 @@ test("a run collects line coverage across restarts and kills, and lists the line
   const twice = ["run", "a.scenario.ts", "--repeat", "2", "--jobs", "2", "--node-env", "CLAIM=1"];
   assert.ok(!(await passes(t, cwd, twice)).includes(CLAIM));
   assert.equal(countIn(lcov, "claim begins"), 4);
-  // One counter is in `main`, and one in `claim`.
+  // The run must reach two new coverage counters: one in the function `main`, and one in `claim`.
   assert.equal(signalsOfLatest().filter((signal) => !usual.includes(signal)).length, 2);
 });
 
@@ -115,7 +115,7 @@ test("a search saves line coverage as it runs, counts nothing twice, and ignores
   assert.equal(lcovIn(lcov), null);
 });
 
-test("a changed function's coverage signals appear in the runs that called it", async (t) => {
+test("the coverage counters of a changed function appear only in the runs that called that function", async (t) => {
   const [cwd, old] = [folderWithNode(t), scratch(t)];
   const lines = readFileSync(SOURCE, "utf8").split("\n");
   writeFileSync(join(old, "node.c"), lines.with(lineOf("claim begins"), "// older").join("\n"));

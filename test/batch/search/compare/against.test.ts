@@ -45,7 +45,10 @@ const HEALTHY = {};
 const HARMLESS = { mempoolCapacity: 5_000 };
 const buggy = (kind: string, more = {}) => ({ misbehave: { kind }, ...more });
 const PANIC = "finding panic in metrics/src/lib.rs: the queue of metrics is closed";
-/** Only the first shard runs the slow tests of upgrades and speed. The second shard still gets one trial. */
+/**
+ * Selects the second shard to save time, because only the first one runs the slow tests of upgrades and speed. The
+ * second shard still gets one trial.
+ */
 const SECOND_SHARD = { trials: 2, shard: { index: 2, count: 2 } };
 const WHOLE = { trials: 1, shard: { index: 1, count: 1 } };
 const GIVEN = { against: "old", accept: [], assumptions: {}, isInterrupted: false, shown: String };
@@ -119,7 +122,7 @@ test("a build that is compared with itself forms one chain in a mixed network", 
   assert.deepEqual([why, Number(outcome.answers) > 0], ["nothing new", true]);
 });
 
-test("a comparison leaves a mixed network undecided if one build wins no slot, and reports no anomaly", async (t) => {
+test("if one build wins no slot in a network of both builds, the comparison leaves their compatibility undecided, and reports no anomaly", async (t) => {
   const uneven = scenario("small")
     .topologyWith((nodes) => nodes.networkFull().validators(3).stake(0, 1_000_000).stake(1, 1).stake(2, 1))
     .withRunDuration("30s")
@@ -172,7 +175,7 @@ function splitInTrials(t: TestContext): void {
   });
 }
 
-test("a chain split that only trials show is reported once, and accepting it lets the builds be compared separately", async (t) => {
+test("a chain split between two builds that appears only in trials is reported once, and if the user accepts it, the builds run in separate networks", async (t) => {
   splitInTrials(t);
   const first = await comparing(t)(HARMLESS, HEALTHY);
   assert.deepEqual([first.names["new"], first.names["undecided"]], [["mixed network"], undefined]);
@@ -254,7 +257,7 @@ test("a comparison passes if a bug of both builds ends every trial of one search
   });
 });
 
-/** Compares two builds with a theme that the new one lacks. */
+/** Compares two builds with a search theme (a family of generated scenarios) that the new build doesn't support. */
 async function lackingTheme(t: TestContext, isOldToo: boolean) {
   const { search } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
   const carried = { themes: [transfers, invalidBlocks].map(placed), leftOut: {} };
@@ -277,7 +280,7 @@ async function lackingTheme(t: TestContext, isOldToo: boolean) {
   return outcomeOf(comparison, exploreResult(themed), given);
 }
 
-test("a comparison skips and names a search theme that two trials found unsupported, and still passes", async (t) => {
+test("if two trials show that neither build supports a search theme, the comparison skips that theme, names it, and still passes", async (t) => {
   const outcome = await lackingTheme(t, true);
   const { verdict, why } = comparedVerdict(outcome);
   assert.deepEqual([verdict, why.split("; ").at(-1), namesIn(outcome)], ["passed", "left out invalid-blocks", {}], why);
@@ -291,7 +294,7 @@ test("a comparison lists a search theme that only the old build supports as its 
   ]);
 });
 
-test("a crash that appeared only during shrinking is undecided, because the old build hasn't run its scenario", async (t) => {
+test("a comparison can't decide whether a crash is new if it appeared only during shrinking, because the old build hasn't run that scenario", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, SECOND_SHARD);
   const [calm] = search.queue.table.rows.flatMap(({ scenario: id }) => search.queue.table.resultsOf({ id }, "new"));
   assert.ok(calm);
@@ -305,7 +308,7 @@ test("a crash that appeared only during shrinking is undecided, because the old 
   assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { undecided: ["finding panic: odd"] });
 });
 
-test("in a comparison, a bug is undecided before it is repeated, new afterwards, and fixed if the builds are swapped", async (t) => {
+test("a comparison calls a bug undecided until it is reproduced, then new, and calls it fixed if the builds are swapped", async (t) => {
   const compare = comparing(t);
   const hurried = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
   assert.equal(hurried.verdict, "inconclusive");
@@ -324,7 +327,8 @@ test("in a comparison, a bug is undecided before it is repeated, new afterwards,
 
 test("a crash of old nodes in a mixed network isn't reported as a bug of both builds", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, buggy("panic-in-task"), SECOND_SHARD);
-  // Only the question about the mixed network is left if the budget ends before the new build's runs prove the fix.
+  // Keep only the observations from the network of both builds, as if the time budget had ended before runs of the new
+  // build proved the fix.
   const mixed = comparison.questions.observations.filter(({ side }) => side === "mixed");
   t.mock.getter(comparison.questions, "observations", () => mixed);
   assert.deepEqual(namesIn(outcomeOf(comparison, exploreResult(search), GIVEN)), { unconfirmed: [PANIC] });
@@ -403,7 +407,7 @@ test("the cached results of an old build are used only for that same build, vari
   }
 });
 
-test("a saved scenario whose own settings break the old build doesn't make that bug count as old in other scenarios", async (t) => {
+test("if a saved scenario's own settings trigger a bug in the old build, the bug can still count as new in other scenarios", async (t) => {
   const compare = comparing(t);
   const { saved } = (await compare(HARMLESS, HEALTHY, { settles: false })).search.options;
   mkdirSync(saved, { recursive: true });
@@ -429,7 +433,7 @@ test("the settings of a search include the content of --node-files", (t) => {
   assert.equal(new Set(["sync: fast", "sync: slow", "sync: fast"].map(digestWith)).size, 2);
 });
 
-test("a comparison flags an unfinished first round, a state that no trial reached, and an unjudged saved scenario", async (t) => {
+test("a comparison warns of search themes that it never tried, of a state that no trial reached, and of a saved scenario that it couldn't judge", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
   search.coverage.sometimes.set("a deep fork", 0);
   search.saved.set("old.scenario.ts", "inconclusive");
@@ -445,13 +449,17 @@ test("a comparison flags an unfinished first round, a state that no trial reache
   );
 });
 
-test("an error that only the new build logs is new, although it fails no check", MAIN_PATH, async (t) => {
-  for (const extent of EXTENTS) {
-    const { verdict, names, search } = await comparing(t)(buggy("keep-logging-errors"), HEALTHY, extent);
-    assert.deepEqual([verdict, search.findings.groups.size], ["failed", 0]);
-    assert.match(names["new"]?.join() ?? "", /^lead log-errors: [^,]+$/);
-  }
-});
+test(
+  "a comparison fails for an error that only the new build logs, even if that error fails no check",
+  MAIN_PATH,
+  async (t) => {
+    for (const extent of EXTENTS) {
+      const { verdict, names, search } = await comparing(t)(buggy("keep-logging-errors"), HEALTHY, extent);
+      assert.deepEqual([verdict, search.findings.groups.size], ["failed", 0]);
+      assert.match(names["new"]?.join() ?? "", /^lead log-errors: [^,]+$/);
+    }
+  },
+);
 
 test("builds of one executable are identical only if their genesis tools and templates are too", async (t) => {
   const { comparison } = await comparing(t)(HARMLESS, HEALTHY, { settles: false });
@@ -479,7 +487,7 @@ test("a trial that is rerun with an upgrade schedules the upgrade after the othe
   assert.ok(upgrade && upgrade.atMs > 28_000, JSON.stringify(upgrade));
 });
 
-test("a comparison doesn't treat a skipped upgrade as an anomaly, because the old build alone has no upgrades", async (t) => {
+test("a comparison doesn't report a skipped upgrade as a difference, because runs of only the old build never contain an upgrade", async (t) => {
   const { search, comparison } = await comparing(t)(HARMLESS, HEALTHY, { ...WHOLE, settles: false });
   const { workers } = shared.session;
   const run = workers.run.bind(workers);
@@ -533,7 +541,10 @@ test("reworded log lines count as one difference, but any other unmet assumption
   assert.equal(endWith({ ...lines, "SIGINT ends a node": "it runs on" }).verdict, "inconclusive");
 });
 
-/** Writes the pages of a comparison. Returns the page of an entry, and the job that runs its scenario. */
+/**
+ * Writes the report pages of a comparison. Returns the page of the difference that `name` matches, and the job that
+ * runs its scenario.
+ */
 async function pageOf(
   name: RegExp,
   { outcome, search, comparison }: Awaited<ReturnType<ReturnType<typeof comparing>>>,

@@ -10,7 +10,7 @@ import { MAIN_PATH } from "../../../support/marks.ts";
 import { scratch } from "../../../support/program.ts";
 
 test(
-  "uncovered changed lines are the same against a checkout and against a tag, and shards add up their counts",
+  "the changed lines that no run covered are the same whether the old code is a checkout or a git tag, and the counts of shards add up",
   MAIN_PATH,
   async (t) => {
     const [mine, old] = [scratch(t), scratch(t)];
@@ -26,7 +26,8 @@ test(
     write("edited.rs", "aWXYZcdfg");
     write("new.rs", "a");
 
-    // Line 4 has no code. The count of line 5 has wrapped around, as a kill can make it do.
+    // Line 4 has no code. The execution count of line 5 has wrapped around below zero, which can happen when a node is
+    // killed.
     const edited = "DA:1,0\nDA:2,7\nDA:3,0\nDA:5,18446744073709551615\nDA:6,0\nDA:7,0\nDA:8,0";
     const records = { "same.rs": "DA:1,0", "edited.rs": edited, "new.rs": "DA:1,0" };
     const text = Object.entries(records).map(([name, counts]) => `SF:${path(name)}\n${counts}\nend_of_record\n`);

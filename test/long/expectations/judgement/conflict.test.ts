@@ -31,17 +31,17 @@ test("the numbers of occupied and contested slots match the formula", () => {
   assert.equal(run.chain.length, run.occupied, "every occupied slot extends the chain");
 });
 
-test("forks end within their slot when the smaller id breaks ties", () => {
+test("a fork ends within its slot if nodes prefer the block with the smaller id", () => {
   for (const nodes of [2, 5, 50]) {
     const run = simulate({ shares: equal(nodes), f: F, k: 10, tieBreak: "smaller-id" }, 20_000, "smaller", nodes);
     assert.deepEqual([run.deepestFork, run.conflictAt], [0, null]);
   }
 });
 
-test("late blocks cause no more conflicts than the bound when the smaller id breaks ties", () => {
+test("if nodes prefer the block with the smaller id, late blocks cause conflicting final blocks no more often than the computed bound", () => {
   const k = 2;
   for (const lateness of [0.02, 0.05]) {
-    // In a network of five, a slot with w winners has 4 w deliveries.
+    // In a network of five nodes, a slot with w leaders needs 4 * w deliveries of blocks.
     const wins = occupancy(0.2);
     let lateSlots = 0;
     for (let w = 1; w <= 5; w++) lateSlots += (binomialMass(5, wins, w) / F) * (1 - (1 - lateness) ** (4 * w));
@@ -51,22 +51,26 @@ test("late blocks cause no more conflicts than the bound when the smaller id bre
   }
 });
 
-test("conflicts at the LIB are as frequent as computed when the first block seen breaks ties", SLOW, () => {
-  for (const { nodes, k, slots } of [
-    { nodes: 2, k: 4, slots: 30 },
-    { nodes: 3, k: 4, slots: 45 },
-    { nodes: 5, k: 5, slots: 20 },
-    { nodes: 5, k: 10, slots: 45 },
-    { nodes: 12, k: 5, slots: 12 },
-  ]) {
-    const runs = 4_000;
-    const seen = conflicts({ shares: equal(nodes), f: F, k, tieBreak: "first-seen" }, slots, runs, `first ${nodes}`);
-    const bound = naturalConflict({ nodes, occupancy: F, tieBreak: "first-seen", slots }, k);
-    const { low, high } = clopperPearson(seen, runs, 0.999);
-    assert.ok(low <= bound, `${nodes} nodes, k = ${k}: ${seen} of ${runs} seen is more than the bound ${bound}`);
-    assert.ok(bound <= 1.35 * high, `${nodes} nodes, k = ${k}: the bound ${bound} is far above ${seen} of ${runs}`);
-  }
-});
+test(
+  "if nodes prefer the first block seen, they finalise conflicting blocks as often as the formula predicts",
+  SLOW,
+  () => {
+    for (const { nodes, k, slots } of [
+      { nodes: 2, k: 4, slots: 30 },
+      { nodes: 3, k: 4, slots: 45 },
+      { nodes: 5, k: 5, slots: 20 },
+      { nodes: 5, k: 10, slots: 45 },
+      { nodes: 12, k: 5, slots: 12 },
+    ]) {
+      const runs = 4_000;
+      const seen = conflicts({ shares: equal(nodes), f: F, k, tieBreak: "first-seen" }, slots, runs, `first ${nodes}`);
+      const bound = naturalConflict({ nodes, occupancy: F, tieBreak: "first-seen", slots }, k);
+      const { low, high } = clopperPearson(seen, runs, 0.999);
+      assert.ok(low <= bound, `${nodes} nodes, k = ${k}: ${seen} of ${runs} seen is more than the bound ${bound}`);
+      assert.ok(bound <= 1.35 * high, `${nodes} nodes, k = ${k}: the bound ${bound} is far above ${seen} of ${runs}`);
+    }
+  },
+);
 
 test("nodes with unequal stakes fork less often than two equal nodes", () => {
   const two = naturalConflict({ nodes: 2, occupancy: F, tieBreak: "first-seen", slots: 30 }, 5);

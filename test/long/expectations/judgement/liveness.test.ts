@@ -105,9 +105,9 @@ test("liveness is inconclusive if some blocks of the chain were never seen", () 
   assert.equal(within.figures.blocks, 35, "counts no more unseen blocks than the gap has slots within the window");
 });
 
-test("the false-alarm bound also holds for a window that is extended until finality", () => {
-  // The settle stage waits for k blocks, so a window's length depends on chance: the slots of the drive, plus the slots
-  // until the kth block.
+test("the liveness check keeps its false-alarm bound even if the judged window is extended until finality", () => {
+  // The stage `settle` waits for k blocks, so the length of the judged window depends on chance: it is the slots of the
+  // stage `drive`, plus the slots until the kth block.
   for (const p of [0.9, 0.658]) {
     for (const { drive, k } of [
       { drive: 15, k: 10 },

@@ -11,7 +11,7 @@ import { type Choices, choices, settingsOf, written } from "./choices.ts";
 
 const { registry } = builtIn();
 
-/** What a user changes after reading one piece of advice. */
+/** Returns the options that a user would change after reading one piece of advice in a hint. */
 type Change = (now: Choices, value: string, other: string) => Partial<Choices>;
 
 const txs = (now: Choices, change: object) => ({ txs: now.txs && { ...now.txs, ...change } });

@@ -11,9 +11,10 @@ import { docker, projectOf, system, thingsInEngine } from "../engine-fixture.ts"
 const NODES = ["executor-0", "executor-1", "validator-0", "validator-1", "validator-2"];
 
 /**
- * The chaos scenario with slots of 1 s. The profile `fast` would send four times as much, which a busy machine can't do
- * on time. A container needs 2 to 7 s for a restart, so there are more wallets and channels, and four restarts of which
- * `coverage` allows two to be skipped. `scripts/soak compose-chaos` runs the scenario unchanged.
+ * The chaos scenario with slots of 1 s. The profile `fast` would send four times as much traffic, which a busy machine
+ * can't do on time. A container needs 2 to 7 s for a restart, so the scenario gets more wallets and channels, and the
+ * check `coverage` allows two of its four restarts to be skipped. `scripts/soak compose-chaos` runs the scenario
+ * unchanged.
  */
 const CHAOS = [
   ...[scenario("chaos"), "--duration", "36s", "--seed", "chaos-test"],
@@ -105,7 +106,8 @@ test("passes the chaos scenario in containers and removes all of them", (t) =>
     assert.equal(report.verdict, "passed");
     assert.equal(report.deployer, "compose");
     assert.equal(report.inventory.created, report.inventory.removed);
-    // If one of its two subnets is taken, a run removes the other network and makes both again.
+    // A Docker network may be listed twice: if one of a run's two subnets is taken, the run removes the other network
+    // and creates both again.
     const made = report.inventory.items.filter(
       ({ kind, name }, i, all) => kind !== "network" || all.findLastIndex((other) => other.name === name) === i,
     );

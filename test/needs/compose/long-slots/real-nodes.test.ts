@@ -37,7 +37,7 @@ export default scenario("december").topologyWith((t) => t.networkFull().validato
   .chaosWith((chaos) => chaos.restart({ at: "4s", targets: "validator-0" })).withRunDuration("36s").build();
 `;
 
-// These runs mostly wait for finality, so two fit beside each other. The longest comes first.
+// These runs mostly wait for finality, so two can run at the same time. The longest one starts first.
 describe("real nodes in containers", { concurrency: 2 }, () => {
   test("runs nomos nodes (December 2025) from a test image, and restarts one", (t) =>
     undisturbed(t, async (cwd) => {

@@ -76,7 +76,7 @@ test("reports an error immediately when another program removes a container", as
   await nothingLeft(runId, SOON_GONE_MS);
 });
 
-// The last test also kills an engine and starts it again.
+// SIGKILL is left to the thorough tests, because the last test of this file also kills a Docker Engine and restarts it.
 for (const signal of variants<"SIGTERM" | "SIGKILL">({ usual: ["SIGTERM"], thorough: ["SIGKILL"] })) {
   test(`reports an error after a restart of the engine (${signal}), and removes the run`, async (t) => {
     const engine = new OwnEngine(t);

@@ -14,8 +14,9 @@ import { docker, projectOf, thingsInEngine } from "../engine-fixture.ts";
 const CUT_MS = 5_000;
 
 /**
- * Splits five nodes into three and two for that long, and restarts one of the three during the cut. So each side keeps
- * two nodes that ping each other, however long the restart takes. Records the wall time of each step.
+ * This scenario splits five nodes into groups of three and two, and restarts one of the three during the partition. So
+ * each side keeps two nodes that ping each other, however long the restart takes. It records the wall time of each
+ * step.
  */
 const SCENARIO = `import { scenario } from "nomos-run";
 
@@ -149,7 +150,8 @@ test(
 
       const report = readReport(folder);
       assert.equal(report.verdict, "passed");
-      // Each node's last view is compared with what the others had shown by then.
+      // Compare the last finalised height that each node reported with the highest one that any node had reported by
+      // then.
       const views = events.filter((event) => event.type === "chain.view");
       for (const last of new Map(views.map((view) => [view.node, view])).values()) {
         const shown = views.filter(({ seq }) => seq <= last.seq).map(({ libHeight }) => libHeight ?? 0);

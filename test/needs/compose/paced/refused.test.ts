@@ -87,7 +87,8 @@ test("reports the port number if another program takes a published port before t
   await pause(run.pid);
   assert.ok(made.type === "inventory.created");
   const subnet = await docker("network", "inspect", "-f", "{{(index .IPAM.Config 0).Subnet}}", made.name);
-  // Each pair of networks has 512 ports, and the peers' network has the even number.
+  // Derive the run's first published port from its subnet. Each pair of Docker networks has 512 ports, and the peers'
+  // network has the even third octet.
   const port = 20_096 + 256 * Number(/^198\.19\.(\d+)\.0\/24$/.exec(subnet)?.[1]);
   const stranger = createServer().listen(port, "127.0.0.1");
   await once(stranger, "listening");

@@ -16,7 +16,7 @@ test("removes a run in containers after its runner is killed at a random moment"
       async (inner) => void ids.push((await killRunner(inner, n)) ?? "none"),
     );
   }
-  // Requests that were pending during a sweep have finished by now.
+  // Check again for leftovers: Docker requests that were still pending during a cleanup have finished by now.
   for (const id of ids) assert.deepEqual(await thingsInEngine(id), []);
 });
 

@@ -32,7 +32,7 @@ test("a restarting node waits until Docker in a virtual machine has released its
   const forwarder = await listenAt(run.cluster.node("validator-0").bound);
   const started = control.start("validator-0");
   const began = systemClock.now();
-  // A native engine never holds a port for this long.
+  // Keep the port in use for 6 s, which is longer than a Docker Engine outside a virtual machine ever does.
   await systemClock.sleep(6_000);
   await forwarder[Symbol.asyncDispose]();
   await started;

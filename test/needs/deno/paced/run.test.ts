@@ -18,7 +18,7 @@ import {
 } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
 
-/** With the 54 slots of the settle stage, such a short drive is enough to judge liveness. */
+/** Flags for a very short run. The stage `settle` adds 54 slots, which are enough to judge liveness. */
 const BRIEFLY = ["--profile", "fast", "--duration", "2s"];
 
 /** Returns options that start the program under Deno in its own folder. */

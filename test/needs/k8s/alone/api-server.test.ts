@@ -46,7 +46,7 @@ test("a run ends with an error when the machine that hosts a pod becomes unreach
   await assertGone(basename(latestRun(cwd)));
 });
 
-// This comes last, since the cluster takes up to two minutes to recover.
+// This test comes last, since the cluster takes up to two minutes to recover from it.
 test(
   "a run survives a restart of the Kubernetes API server without a gap in the logs",
   { ...INSIDE, ...THOROUGH },
@@ -55,7 +55,7 @@ test(
       const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
       const restarting = async () => {
         await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
-        // Pause the script that restarts it, so that the outage is noticeable on fast machines too.
+        // Pause the script that restarts the API server, so that the outage is noticeable on fast machines too.
         await clusterScript(
           "inside",
           "sh",

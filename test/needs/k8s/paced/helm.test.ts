@@ -41,7 +41,7 @@ test("nomos-run up creates a Helm release that works with attach, logs, down and
       },
       cwd,
     );
-    // From here on, a relay keeps the ports and the logs.
+    // End the process that forwards the nodes' ports and collects their logs. A relay process must take over both jobs.
     assert.ok(await endHolder(runId, systemClock));
     const handedOver = await logged();
     assert.ok(handedOver.length > before.length);

@@ -49,7 +49,7 @@ test("a partition of pods blocks all traffic while the runner still reaches ever
     );
   await havePeers([2, 2, 2]);
 
-  // This counter comes after the policies, so it counts only delivered packets.
+  // The packet counter comes after the NetworkPolicies' rules, so it counts only delivered packets.
   const [alone, ...others] = (await kubectl(`get pods -n ${namespace} -o jsonpath={.items[*].status.podIP}`)).split(
     " ",
   );
@@ -103,7 +103,7 @@ import { etcd, puts } from "./kind.ts";
 export default scenario("cut").topologyWith((t) => t.nodes(3)).withNodeKind(etcd).enableNodeControl().withWorkload(puts)
   .chaosWith((chaos) => chaos.partition({ at: "3s", for: "6s", targets: "validator-1" })).withRunDuration("23s").build();`;
 
-test("partitions other node kinds only if NetworkPolicies apply to open connections", {
+test("the k8s backend partitions nodes other than embedded ones only if NetworkPolicies also cut open connections", {
   ...INSIDE,
   ...THOROUGH,
 }, async (t) => {

@@ -25,7 +25,7 @@ describe("the first run on a cluster", { concurrency: 2 }, () => {
     assert.ok(at > 13_000, `it gave up after ${at} ms`);
   });
 
-  it("the k8s backend uses the context's namespace, and names the option for a cluster that assigns user ids", async (t) => {
+  it("the k8s backend uses the namespace of the kubeconfig's context, and suggests kubernetes.userIds if the cluster assigns user ids", async (t) => {
     const namespace = await givenNamespace(t);
     await assignIds(t, namespace);
     const token = await tokenWithRights(t, namespace, `namespace=${namespace}`);

@@ -21,7 +21,7 @@ import { latestRun, readEvents, readReport, scratch, start } from "../../../supp
 import { followIdle } from "../../../support/simulated-supervisor.ts";
 import { INSIDE, kubectl, ON_K8S, threeNodes } from "../cluster-fixture.ts";
 
-/** scripts/soak runs this test with 1,000. */
+/** The number of pods. scripts/soak runs this test with 1,000. */
 const NODES = Number(process.env["NOMOS_RUN_TEST_PODS"] ?? 100);
 
 /** Starts an API server with controllers, but without machines. */
@@ -90,7 +90,7 @@ test(`a run deploys, watches and removes ${NODES} pods with little memory and fe
     cwd,
     env: { ...env, K8S_RUNNER_DEBUG: "1" },
   });
-  // There are no real nodes, so the next stage can't succeed.
+  // The pods are only simulated, so interrupt the run after the stage `deploy`: the next stage can't succeed.
   child.stdout?.on("data", (text: string) => text.includes("deploy: done") && child.kill("SIGINT"));
   let peakMB = 0;
   const measuring = setInterval(() => {

@@ -49,7 +49,7 @@ function setMostMemory(group: string, bytes: number): void {
   writeFileSync(file, String(bytes));
 }
 
-test("host problems are not blamed on the network", { concurrency: true }, async (t) => {
+test("problems of the host machine are not blamed on the nodes under test", { concurrency: true }, async (t) => {
   await Promise.all([
     t.test("a run is inconclusive after the machine froze, and says for how long", async (t) => {
       const cwd = scratch(t);

@@ -123,7 +123,7 @@ test("every valid proof that a leader can create for a slot yields the same lott
   assert.ok(eighth.isSmallOrder());
   let shown = 0;
   for (let nonce = 1n; nonce < 60n; nonce++) {
-    // Adding a point of order 8 to gamma passes if the challenge is a multiple of 8.
+    // A VRF proof whose gamma is shifted by a point of order 8 still verifies if the challenge is a multiple of 8.
     const gamma = hashed.multiplyUnsafe(leader.scalar).add(eighth.multiplyUnsafe(nonce % 8n));
     const points = [hashed, gamma, Point.BASE.multiply(nonce), hashed.multiply(nonce)].map((point) => point.toBytes());
     const digest = sha512(concatBytes(Uint8Array.of(3, 2), leader.keyBytes, ...points, Uint8Array.of(0)));
@@ -147,7 +147,7 @@ test("a node refuses signatures with a non-canonical scalar or key", () => {
   const { ledgerProof } = transfer;
   const moved = concatBytes(ledgerProof.subarray(0, 32), beyond(ledgerProof.subarray(32, 96)), new Uint8Array(32));
   assert.equal(verifyTx({ ...transfer, ledgerProof: moved }).ok, false);
-  // y = p + k is another encoding of y = k.
+  // Try the non-canonical encodings of a point: with the field's prime p, y = p + k means the same as y = k.
   for (let k = 0; k < 19; k++) {
     for (const sign of [0, 0x80]) {
       const key = `${(0xed + k).toString(16)}${"ff".repeat(30)}${(0x7f | sign).toString(16)}`;

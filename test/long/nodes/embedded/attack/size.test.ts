@@ -41,7 +41,8 @@ function submit(machine: Machine, tx: SignedTx): string | null {
 }
 
 /**
- * The largest inscription within the HTTP limit of 10 MiB, at 3.57 bytes of JSON per byte. Six of them exceed a frame.
+ * The size of the largest inscription within the HTTP limit of 10 MiB, at 3.57 bytes of JSON per byte. Six such
+ * inscriptions don't fit into one network frame.
  */
 const LARGE = 2_900_000;
 const large = [0, 1, 2, 3, 4, 5].map((index) => inscription(index, LARGE));
