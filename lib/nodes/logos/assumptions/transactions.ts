@@ -229,6 +229,7 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
       const refusal = await bench.leader.services.disperse((await signed(bench, pk)).sealed);
       if (refusal !== null) throw differs(`the node refuses it: ${refusal}`);
     }),
-    appliesTo: (site) => layoutOf(site).hasUncles === true && layoutOf(site).earlyWindow === undefined,
+    // The route came without a change of layout. So a comparison must ask both builds to see that both lack it.
+    appliesTo: (site) => layoutOf(site).hasUncles === true,
   },
 ];
