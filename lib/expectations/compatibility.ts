@@ -245,11 +245,20 @@ function firstOfLastErrors(ctx: RunContext, node: string): string | undefined {
   return errors[0]?.line;
 }
 
-/** Returns the message with which the first node that ended by itself has explained that, if any. */
+/** Returns the reason that a node logged when it ended by itself, or else when one of its services ended. */
 export function reasonOfExit(events: readonly RunEvent[]): string | undefined {
   const ended = events.filter((event) => event.type === "node.ended").find(({ expected }) => !expected);
   const line = ended && complaintLineOf(ended.node, events);
-  return line && (complaintIn(line)?.message ?? line);
+  return line ? (complaintIn(line)?.message ?? line) : reasonOfEndedService(events);
+}
+
+/** Returns the first unusual error just before a service ended. The line about the end itself seldom has the cause. */
+function reasonOfEndedService(events: readonly RunEvent[]): string | undefined {
+  const groups = events.find((event) => event.type === "log.read")?.groups ?? [];
+  const unusual = groups.filter(({ usual }) => usual === undefined).toSorted((a, b) => a.at - b.at);
+  const end = unusual.find(({ endsService }) => endsService);
+  const cause = end && unusual.find(({ at, endsService }) => !endsService && at <= end.at && at >= end.at - EXITING_MS);
+  return (cause ?? end)?.message;
 }
 
 /** Returns the first error after the last ordinary line of a log. Later errors are usually its consequences. */

@@ -50,7 +50,7 @@ export interface Observed {
   } | null;
   /** The code of the first error that ended the run. */
   readonly error: string | null;
-  /** The reason that a node logged before it ended by itself, in a run with both builds. */
+  /** The reason that a node logged before it or one of its services ended by itself, in a run with both builds. */
   readonly said?: string | undefined;
   /** True if the run had both builds. Its `facts` are then empty. */
   readonly isMixed: boolean;

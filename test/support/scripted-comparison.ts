@@ -118,6 +118,7 @@ export async function compared(
     mixed: () => scenarioNamed("mixed network", 0),
     acrossEpochs: () => scenarioNamed("mixed network across epochs", 0),
     upgradeOfAll: (rollback: boolean) => upgradeNamed(rollback ? "rollback" : "upgrade"),
+    upgradeWithBlend: () => null,
   };
   questions.openCompatibility(ways, true);
   questions.decider.start();

@@ -12,14 +12,15 @@ export function countOf({ counts }: Group): number {
   return sum(Object.values(counts));
 }
 
-/** The short facts come first, because a terminal cuts the end of a line. */
+/** The message comes before the faults, whose list can be long, because a terminal cuts the end of a line. */
 export function groupText(group: Group, active: FaultsAt): string {
   const { at, counts, message, usual } = group;
   const count = countOf(group);
   const nodes = Object.keys(counts);
-  const when = `${count === 1 ? "" : "first "}${atTime(Math.max(0, at))}${during(active(at))}`;
+  const when = `${count === 1 ? "" : "first "}${atTime(Math.max(0, at))}`;
+  const faults = during(active(at)).trim();
   const what = counted(count, usual === undefined ? "error" : "usual error");
-  return `${what} of ${nodes.length > 2 ? `${nodes.length} nodes` : names(nodes)}, ${when}: ${message}`;
+  return `${what} of ${nodes.length > 2 ? `${nodes.length} nodes` : names(nodes)}, ${when}: ${message}${faults && ` (${faults})`}`;
 }
 
 export function errorViolation(group: Group, active: FaultsAt): Violation {

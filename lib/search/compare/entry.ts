@@ -16,7 +16,13 @@ export const STATES = [
 export type State = (typeof STATES)[number];
 
 /** The ways in which two builds work together. Each is the name of an entry. */
-export const WAYS = ["mixed network", "upgrade", "rollback", "mixed network across epochs"] as const;
+export const WAYS = [
+  "mixed network",
+  "upgrade",
+  "rollback",
+  "mixed network across epochs",
+  "upgrade with Blend",
+] as const;
 export type Way = (typeof WAYS)[number];
 
 export const EntrySchema = v.object({

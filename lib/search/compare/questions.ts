@@ -152,7 +152,7 @@ export class Questions {
   #isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean {
     const way = this.compatibility?.wayOf(scenario);
     // No old node is left after an upgrade of all nodes, so there are no two builds to split.
-    const isUpgrade = way === "upgrade" || way === "rollback";
+    const isUpgrade = way === "upgrade" || way === "upgrade with Blend" || way === "rollback";
     // A crash on the other build's database counts as an incompatibility, but a crash on its network messages is a bug.
     const mayBeWay = isUpgrade || roleOf(observation.failure) !== "crash";
     if (mayBeWay && this.compatibility?.speaksFor(scenario, trial)) return true;

@@ -2,6 +2,7 @@
 
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { compatibility } from "../../expectations/compatibility.ts";
+import { DEFAULT_BLEND } from "../../model/node/chain-definition.ts";
 import { roster } from "../../plan/topology/topology.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { withOwnWallets } from "../../workloads/traffic/own-wallets.ts";
@@ -17,7 +18,7 @@ import { withSize } from "../generate/draw.ts";
 import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import type { Space } from "../generate/space.ts";
-import { throughEpochs } from "../generate/themes/settings.ts";
+import { throughEpochs, withChain } from "../generate/themes/settings.ts";
 import { withDrive, withExpectation, withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
@@ -123,10 +124,8 @@ export class Scenarios {
    * build makes most blocks. Returns null if the length of these nodes' epochs can't be set.
    */
   acrossEpochs(): Scenario | null {
-    const resolved = this.#planner.resolve(this.#busy);
-    const nodeKind = this.#planner.kindOf(resolved);
-    if (!nodeKind.chain || !nodeKind.chainSettings?.includes("epoch")) return null;
-    return this.#ofBoth(throughEpochs(this.#busy, resolved.plan, 1, MIXED_EPOCHS));
+    if (!this.#canSet("epoch")) return null;
+    return this.#ofBoth(throughEpochs(this.#busy, this.#planner.resolve(this.#busy).plan, 1, MIXED_EPOCHS));
   }
 
   /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */
@@ -134,6 +133,22 @@ export class Scenarios {
     const targets = roster(this.#busy.topology).map(({ name }) => name);
     const atMs = this.#timeOf(Math.min(this.#k + TURN_BLOCKS, MAX_BLOCKS_BEFORE));
     return this.#upgrade(this.#busy, { targets, atOnce: true, rollback }, atMs);
+  }
+
+  /**
+   * Upgrades all nodes at once while they serve Blend, because only a provider saves the state of that service. Returns
+   * null if these nodes have no Blend.
+   */
+  upgradeWithBlend(): Scenario | null {
+    if (!this.#canSet("blend")) return null;
+    const targets = roster(this.#busy.topology).map(({ name }) => name);
+    const blended = withChain(this.#busy, { blend: { ...DEFAULT_BLEND, providers: targets.length } });
+    return this.#upgrade(blended, { targets, atOnce: true, rollback: false }, this.#timeOf(CALM_BLOCKS));
+  }
+
+  #canSet(setting: "epoch" | "blend"): boolean {
+    const nodeKind = this.#planner.kindOf(this.#planner.resolve(this.#busy));
+    return !!nodeKind.chain && !!nodeKind.chainSettings?.includes(setting);
   }
 
   /**

@@ -10,6 +10,7 @@ export const REASON_CHARACTERS = 200;
 
 export const BROKEN_WAYS: Readonly<Record<Way, string>> = {
   upgrade: "Nodes fail after an upgrade to the new build",
+  "upgrade with Blend": "Blend providers fail after an upgrade to the new build",
   rollback: "Nodes fail after a rollback to the old build",
   "mixed network": "Old and new nodes can't stay on one chain",
   "mixed network across epochs": "Old and new nodes split when the epoch changes",

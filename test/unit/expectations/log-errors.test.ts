@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
+import { reasonOfExit } from "../../../lib/expectations/compatibility.ts";
 import { logErrors } from "../../../lib/expectations/log-errors.ts";
 import { cutNote } from "../../../lib/model/logs/log-limit.ts";
 import type { KnownFault } from "../../../lib/model/node/known-fault.ts";
@@ -30,9 +31,8 @@ interface Setting {
 }
 
 /** Judges the logs of the first nodes. */
-function judge(logs: readonly Iterable<string>[], setting: Setting = {}) {
+function judge(logs: readonly Iterable<string>[], setting: Setting = {}, recording = new Recording(plan).boot()) {
   const { before, failOnUnusual, failOn, isAttached, programs = [], knownFaults = [] } = setting;
-  const recording = new Recording(plan).boot();
   before?.(recording);
   const context = {
     plan,
@@ -69,7 +69,7 @@ test("logged errors are grouped by template, rarest first, and only unusual grou
   assert.deepEqual(findings, [
     "1 usual error of validator-0, at 31s: Failed to connect to peer: None",
     "1 error of validator-1, at 50s: disk full",
-    "2 errors of validator-0 and validator-1, first at 12s during restart of validator-2: lost block 0xcd34 [3]",
+    "2 errors of validator-0 and validator-1, first at 12s: lost block 0xcd34 [3] (during restart of validator-2)",
   ]);
   assert.deepEqual(
     warnings.map(({ node, fields }) => [node, fields["module"], fields["template"], fields["fault"]]),
@@ -337,6 +337,20 @@ test("the run fails if a service ends while its node keeps running", () => {
   const { outcome, summary } = judge([[ended(30)]]);
   assert.equal(outcome, "failed");
   assert.match(summary, /^a service ended while its node ran on: 1 error of validator-0, at 30s: .* channel closed$/);
+});
+
+test("the first unusual error just before a service ends is quoted as the reason", () => {
+  const reasonIn = (...log: string[]) => {
+    const recording = new Recording(plan).boot();
+    judge([log], {}, recording);
+    return reasonOfExit(recording.evidence().events);
+  };
+  const end = "Error while waiting for Service's task to be completed: Couldn't start service";
+  const [earlier, usual] = [line(12, "lost a block"), line(30, "Failed to connect to peer: None")];
+  const causes = [line(30, "Failed to read the saved state"), line(30, "Failed to start")];
+  assert.equal(reasonIn(earlier, usual, ...causes, line(30, end)), "Failed to read the saved state");
+  assert.equal(reasonIn(earlier, usual, line(30, end)), end);
+  assert.equal(reasonIn(earlier, ...causes), undefined);
 });
 
 test("the edge service of Blend may end when its node becomes a core node, but for no other reason", () => {

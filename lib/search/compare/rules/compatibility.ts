@@ -4,10 +4,11 @@
  * 1. It works once a run has tested it without a break.
  * 2. It is broken if two runs break, and the old build alone passes the same scenario.
  * 3. Only the simplest broken way is reported. A rollback includes an upgrade, so the upgrade gets runs of its own only
- *    once a rollback has failed.
+ *    once a rollback has failed. The upgrade with Blend runs only once the plain upgrade works.
  */
 
 import { compatibility } from "../../../expectations/compatibility.ts";
+import { faultRecovery } from "../../../expectations/fault-recovery.ts";
 import { wholeWords } from "../../../model/evidence/text.ts";
 import { isExpectationThat } from "../../../model/traits.ts";
 import type { Side } from "../../runs/entries.ts";
@@ -23,7 +24,7 @@ import { BROKEN_WAYS, REASON_CHARACTERS } from "../titles.ts";
 
 const MIXING: readonly Way[] = ["mixed network", "mixed network across epochs"];
 
-export type WayScenarios = Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll">;
+export type WayScenarios = Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll" | "upgradeWithBlend">;
 
 type WayResult =
   | { readonly is: "working" }
@@ -44,7 +45,9 @@ function breakIn(trial: Trial): string | undefined {
   const { failures, run, why } = trial;
   const failure =
     failures.find(({ expectation }) => expectation === compatibility.kind) ??
-    failures.find(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
+    failures.find(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind })) ??
+    // An upgraded node may keep its process and its chain, but never make another block.
+    failures.find(({ expectation }) => expectation === faultRecovery.kind);
   if (failure) return failure.summary;
   return failedToStart(trial) || /^NR-(RUN|NODE|PLAN)-/.test(run?.observed?.error ?? "") ? why : undefined;
 }
@@ -89,6 +92,7 @@ export class Compatibility {
       upgrade: scenarios.upgradeOfAll(false),
       rollback: scenarios.upgradeOfAll(true),
       "mixed network across epochs": scenarios.acrossEpochs(),
+      "upgrade with Blend": scenarios.upgradeWithBlend(),
     };
   }
 
@@ -117,6 +121,7 @@ export class Compatibility {
     if (this.#refusal !== undefined) return false;
     if (MIXING.includes(way)) return this.#own("mixed network").is !== "broken";
     if (!this.#isFirstShard) return false;
+    if (way === "upgrade with Blend") return this.resultOf("upgrade").is === "working";
     if (way === "upgrade") return this.#suspectsUpgrade;
     return !this.#suspectsUpgrade || this.#own("upgrade").is === "working";
   }
@@ -172,6 +177,7 @@ export class Compatibility {
       // no epoch change is reported under that test's name.
       return own.is === "broken" && plain.is === "open" && plain.next ? plain : own;
     }
+    if (way === "upgrade with Blend") return this.#scenarios[way] && this.#needsRuns(way) ? own : NEEDLESS;
     const [upgrade, rollback] = [this.#own("upgrade"), this.#own("rollback")];
     if (rollback.is === "working") return rollback;
     if (way === "upgrade") return this.#suspectsUpgrade ? upgrade : rollback;

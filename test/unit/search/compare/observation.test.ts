@@ -385,6 +385,7 @@ function together(make: (way: Way, side: Side) => Trial, isOld = () => false) {
     mixed: () => scenarioNamed("mixed network"),
     acrossEpochs: () => scenarioNamed("mixed network across epochs"),
     upgradeOfAll: (back: boolean) => scenarioNamed(back ? "rollback" : "upgrade"),
+    upgradeWithBlend: () => scenarioNamed("upgrade with Blend"),
   };
   const tested = new Compatibility(scenarios, table, isOld, true);
   let runs = 0;
@@ -404,7 +405,8 @@ test(
   () => {
     const table = results();
     const [mixed, acrossEpochs] = [() => scenarioNamed("plain"), () => scenarioNamed("epochs")];
-    const ways = new Compatibility({ mixed, acrossEpochs, upgradeOfAll: () => null }, table, () => false, true);
+    const upgrades = { upgradeOfAll: () => null, upgradeWithBlend: () => null };
+    const ways = new Compatibility({ mixed, acrossEpochs, ...upgrades }, table, () => false, true);
     table.resultsOf(acrossEpochs(), "mixed").push(split(), split());
     table.resultsOf(acrossEpochs(), "old").push(joined());
     assert.equal(ways.resultOf("mixed network across epochs").is, "open");
@@ -416,11 +418,20 @@ test(
 test("builds count as incompatible only if a mixed network fails twice and the old build alone passes", () => {
   const breaking = (...broken: Way[]) =>
     together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined())).summary;
-  assert.equal(breaking(), "working working working working 3");
-  assert.equal(breaking("mixed network"), "broken working working needless 5");
-  assert.equal(breaking("mixed network across epochs"), "working working working broken 5");
-  assert.equal(breaking("rollback"), "working working broken working 6");
-  assert.equal(breaking("upgrade", "rollback"), "working broken needless working 6");
+  assert.equal(breaking(), "working working working working working 4");
+  assert.equal(breaking("mixed network"), "broken working working needless working 6");
+  assert.equal(breaking("mixed network across epochs"), "working working working broken working 6");
+  assert.equal(breaking("rollback"), "working working broken working working 7");
+  assert.equal(breaking("upgrade", "rollback"), "working broken needless working needless 6");
+  assert.equal(breaking("upgrade with Blend"), "working working working working broken 6");
+});
+
+test("an upgrade counts as broken if the nodes keep running and keep their chain, but don't recover", () => {
+  const stalled = () => runWith(["stall"], { sometimes: { compatibility: true } }, "fault-recovery", "symptom");
+  const { summary } = together((way, side) =>
+    side === "mixed" && way === "upgrade with Blend" ? stalled() : joined(),
+  );
+  assert.equal(summary, "working working working working broken 6");
 });
 
 test(
