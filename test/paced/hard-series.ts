@@ -11,15 +11,15 @@ import { latestRun, readReport, type Started, scenario, scratch, start } from ".
 import { cleanListed, deputiesOf, nothingLeft, runIdBelow } from "./kill-series.ts";
 
 /**
- * Longest time before a run is ended: it covers the boot and the first seconds of the drive, even with little processor
- * time.
+ * Longest time that a run lives before the test ends it. It covers the boot and the first seconds of traffic, even with
+ * little CPU time.
  */
 const LONGEST_LIFE_MS = 3_500;
 const LONGEST_STARVED_MS = 8_000;
 /** Longest time for a guardian with little processor time to remove what its runner left. */
 const SWEEP_MS = 20_000;
 
-/** Number of nodes in a run whose nodes clear their marks. */
+/** Number of nodes in a run whose nodes remove the markers by which nomos-run finds their processes. */
 const NODES = 5;
 
 /** The ways to end a run. */
@@ -47,7 +47,7 @@ export async function endWithStarvedGuardian(t: TestContext, seed: string, n: nu
   await systemClock.sleep(random.int(0, 1_000));
   over.abort();
   const guardian = await starving;
-  // Otherwise it might finish its work before the signal arrives.
+  // Wait until the guardian has really stopped. Otherwise it might finish its cleanup before the stop signal arrives.
   const isStopped = guardian !== null && staysStopped && (await pauseIfThere(guardian));
   if (guardian !== null && !staysStopped) signal(guardian, "SIGCONT");
   await run.finished;
@@ -61,7 +61,10 @@ export async function endWithStarvedGuardian(t: TestContext, seed: string, n: nu
   else await nothingLeft(id, look, SWEEP_MS);
 }
 
-/** Programs that clear their marks in different ways. `SLEEP` stands for a command that sleeps. */
+/**
+ * Shell commands that each try another way to hide their process from nomos-run's cleanup. `SLEEP` stands for a command
+ * that sleeps.
+ */
 const HIDING = {
   "clears its environment": "exec env -i SLEEP",
   "leaves its folder and files": "cd /; exec env -i SLEEP </dev/null >/dev/null 2>&1",
@@ -71,8 +74,9 @@ const HIDING = {
 } as const;
 
 /**
- * Ends a run whose nodes hide, at a random moment. Some runs lose their deputy too. Checks that nothing is left, or
- * that `ps` lists the leftovers and `clean` removes them.
+ * Ends a run at a random moment while its nodes try to hide their processes from the cleanup. In some runs, the
+ * guardian's backup process is killed too. Checks that nothing is left, or that `ps` lists the leftovers and `clean`
+ * removes them.
  */
 export async function endWithHidingNodes(t: TestContext, seed: string, n: number): Promise<void> {
   const random = randomStream(seed, "hiding", n);

@@ -9,7 +9,7 @@ import { markedProcesses } from "../support/chain-fixture.ts";
 import { nomosRun, type StartOptions, scenario, scratch, start } from "../support/program.ts";
 import { Stopwatch } from "../support/stopwatch.ts";
 
-/** Longest time before a run is killed: it covers the boot and the first seconds of the drive. */
+/** Longest time before a run is killed: it covers the boot and the first seconds of traffic. */
 const LONGEST_LIFE_MS = 3_500;
 /** Longest time for the guardian to remove what its runner left, without the machine's delays. */
 const SWEEP_MS = 5_000;
@@ -33,8 +33,8 @@ export async function killRunner(t: TestContext, n: number, program: Program = {
 }
 
 /**
- * Kills the guardian and the runner of a run at the same moment. 5 s later nothing is left. If the deputy is killed
- * too, `ps` lists what is left and `clean` removes it.
+ * Kills the guardian and the runner of a run at the same moment, and checks that nothing is left 5 s later. If the
+ * guardian's backup process is killed too, `ps` must list what is left and `clean` must remove it.
  */
 export async function killGuardianFirst(t: TestContext, n: number, program: Program = {}): Promise<void> {
   const cwd = scratch(t);

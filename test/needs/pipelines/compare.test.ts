@@ -15,7 +15,10 @@ const GITHUB = {
 };
 const GITLAB = { script: parse(pipelineText("gitlab.yml", PROJECT))["nomos-run:compare"].script.join("\n"), depth: 1 };
 
-/** Each commit adds a part to the inputs of the genesis. `main` has moved on since `change` branched off. */
+/**
+ * A git history in which each commit adds a file to the inputs of the genesis. The branch `main` has gained a commit
+ * since the branch `change` left it.
+ */
 const HISTORY = `git init -qb main && git config user.name a && git config user.email a@example.org
 mkdir -p ${INPUTS}
 add() { touch "${INPUTS}/$1" && git add . && git commit -qm "$1"; }
@@ -24,7 +27,7 @@ git checkout -q change && add one && add two
 git checkout -qb merged main && git merge -q --no-edit change >&2
 git checkout -qb queued change && git rebase -q main
 git rev-parse main^ main`;
-/** Builds a node that lists the parts of its commit. */
+/** A build command whose fake node program prints the genesis input files of the commit that it was built from. */
 const BUILD = `echo building; mkdir -p out; echo $(ls ${INPUTS}) >out/node; echo out/node`;
 
 async function repository(t: TestContext, history = HISTORY) {
@@ -127,7 +130,7 @@ test("on GitHub, the key of Cargo's cache covers the build command", async (t) =
   }
 });
 
-test("the CI comparison job copes with CRLF and a deleted file, keeps a full history, and names the edits that it drops", async (t) => {
+test("the CI job that compares builds accepts a build command with CRLF that deletes a file, keeps the full git history, and names the local edits that it discards", async (t) => {
   const { start, runJob } = await repository(t);
   const job = { script: `echo edit >${INPUTS}/one\n${GITLAB.script}`, depth: 0 };
   const { args, stderr } = await runJob(job, "change", {

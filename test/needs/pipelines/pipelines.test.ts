@@ -99,7 +99,7 @@ test("the GitHub workflow passes the linters, and its commands run the scenarios
   assert.ok(existsSync(join(artifacts, "nomos-results", report)));
 });
 
-test("the commands of the GitLab pipeline keep a failed run, and report it as JUnit", async (t) => {
+test("the generated GitLab pipeline keeps the folder of a failed run, and reports the failure as JUnit", async (t) => {
   const root = await repository(t, "gitlab");
   writeFileSync(
     join(root, FOLDER, "red.scenario.ts"),
@@ -158,7 +158,7 @@ export default scenario("red").topologyWith((t) => t.validators(2)).without("agr
   assert.match(without.stderr, /nomos-run is missing: .* NOMOS_RUN_URL/);
 });
 
-test("in the node's repository, the pipelines compare builds without any variable, and run no embedded nodes", async (t) => {
+test("in the node's repository, the generated CI pipelines compare builds without the user setting a variable, and run no scenario files", async (t) => {
   const cwd = standInCheckout(t);
   mkdirSync(join(cwd, ".git"));
   for (const [service, file] of Object.entries({ github: WORKFLOW, gitlab: ".gitlab-ci.yml" })) {
@@ -171,7 +171,7 @@ test("in the node's repository, the pipelines compare builds without any variabl
   await lint(t, cwd);
 });
 
-test("init keeps another pipeline and the user's scenarios, and refuses an unknown service", async (t) => {
+test("init --ci leaves an existing pipeline and the user's scenarios alone, and refuses an unknown CI service", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, ".gitlab-ci.yml"), "build: { script: make }\n");
   writeFileSync(join(cwd, "own.scenario.ts"), "");
@@ -183,7 +183,7 @@ test("init keeps another pipeline and the user's scenarios, and refuses an unkno
   assert.ok(!existsSync(join(cwd, "first.scenario.ts")));
 });
 
-test("in the node's repository, init warns of public logs, of forks, and of the rules that GitLab requires", async (t) => {
+test("in the node's repository, init --ci warns about public logs, about merge requests from forks, and about the workflow rules that GitLab requires", async (t) => {
   const cwd = standInCheckout(t);
   writeFileSync(join(cwd, ".gitlab-ci.yml"), "build: { script: make }\n");
   const { stdout } = await nomosRun(t, ["init", "--ci", "gitlab"], { cwd });

@@ -153,7 +153,8 @@ console.log(plan.document.name, typeof run);`,
     });
   }
 
-  // This test must see the first fetch, so it comes before the others that use this Node.
+  // This test must observe the first download of a newer Node, so it comes before the other tests that use the old
+  // Node.
   test("on an old Node, the command fetches a newer one once and replaces itself with it", () => {
     const old = nodeOf(PINNED.oldest);
     const npmCache = join(folder, "empty-npm-cache");
@@ -168,7 +169,8 @@ console.log(plan.document.name, typeof run);`,
     assert.match(first.stdout, / Node 24\./);
     assert.deepEqual(command(folder, old, ["--version"], offline), { ...first, stderr: "" });
 
-    // Signals reach the run only if no process stands in between.
+    // The command must replace itself with the newer Node: signals would not reach the run through an intermediate
+    // process.
     const source = `${readFileSync(join(folder, "smoke.scenario.ts"), "utf8")}console.error(process.ppid);`;
     writeFileSync(join(folder, "it's a child.scenario.ts"), source);
     const plan = nomosRun(old, "plan", "it's a child.scenario.ts");
@@ -244,7 +246,7 @@ describe("the manual's examples with the package", { skip: !existsSync(UNDER_DEN
     return stdout;
   };
 
-  test("a guide's task runs under Node, and that task and a guide's scenario run after deno install", (t) => {
+  test("a task from the guides runs under Node, and both that task and a scenario from the guides run under Deno after deno install", (t) => {
     const [install = ""] = /^tar xzf[^`]*/m.exec(read("docs/install.md")) ?? [];
     sh(folder, install.replace("VERSION", "*"));
     return undisturbed(t, async (cwd) => {

@@ -41,7 +41,7 @@ async function ask(page: Page, question: string): Promise<string[]> {
   await input.clear();
   await hits.first().waitFor({ state: "detached" });
   await input.fill(question);
-  // The words are marked last, when the list no longer changes.
+  // Wait for the highlighted search terms, which appear only once the list of hits no longer changes.
   await hits.locator("mark").first().waitFor({ state: "attached" });
   return Promise.all((await hits.all()).slice(0, 3).map(async (hit) => (await hit.getAttribute("href")) ?? ""));
 }

@@ -58,7 +58,8 @@ it("the vitest example compiles, passes and leaves nothing behind", async (t) =>
   assert.equal(told.numPassedTests, 1);
   const [runId = ""] = runsIn(cwd);
   const { inventory } = readReport(join(cwd, ".nomos-run/runs", runId));
-  // Three nodes, one of them started twice, and the reservation of their addresses.
+  // Five resources: the processes of three nodes, one more for a node's second start, and the reservation of their
+  // addresses.
   assert.deepEqual([inventory.created, inventory.removed], [5, 5]);
   assert.deepEqual(markedProcesses(runId), []);
 });

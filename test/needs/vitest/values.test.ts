@@ -12,7 +12,7 @@ const inExample = createRequire(resolve(import.meta.dirname, "../../../examples/
 const entry = resolve(inExample.resolve("vitest/package.json"), "../dist/index.js");
 const vitest = (await import(pathToFileURL(entry).href)) as { expect(value: unknown): Checks & { not: Checks } };
 
-/** `neither` means that the check passes neither with nor without `not`. */
+/** A matcher's result. `neither` means that the matcher fails both with and without `.not`. */
 type Answer = "yes" | "no" | "neither";
 type Row = readonly [value: unknown, check: string, expected?: unknown];
 

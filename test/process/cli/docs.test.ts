@@ -5,7 +5,7 @@ import test from "node:test";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";
 
-test("the docs command prints the page that explain names, by its path or its short name", async (t) => {
+test("the docs command prints the page that the explain command refers to, given the page's path or its short name", async (t) => {
   const cwd = scratch(t);
   const explained = await ask(["explain", "NR-PLAN-ENVIRONMENT"], { cwd });
   const [, name = ""] = /`nomos-run docs (\S+)` prints that page/.exec(explained.stdout) ?? [];
@@ -72,7 +72,7 @@ test("the docs command accepts every page name of earlier releases, and prints t
   assert.equal(await titleOf("search"), "Search for bugs");
 });
 
-test("the docs command points to explain for a name that the manual doesn't list", async (t) => {
+test("the docs command suggests the explain command for an error code that the manual doesn't list", async (t) => {
   const { stdout } = await ask(["docs", "NR-HOST-LOOPBACK"], { cwd: scratch(t) });
   assert.match(stdout, /^NR-HOST-LOOPBACK\n.*loopback device.*\n {2}nomos-run explain NR-HOST-LOOPBACK\n/);
 });

@@ -28,7 +28,7 @@ test("the abort signal of a search's time budget survives garbage collection", a
   assert.equal(budget.aborted, true);
 });
 
-test("summary doesn't count the trials that a killed search has left", async (t) => {
+test("the summary command ignores the run folders of trials that a killed search has left behind", async (t) => {
   const cwd = scratch(t);
   await using _session = sessionIn(cwd);
   const out = join(cwd, ".nomos-run");

@@ -8,11 +8,14 @@ import { standInPlan } from "./stand-in/kind.ts";
 export interface BackendUnderTest {
   readonly name: string;
   start(plan: ReturnType<typeof standInPlan>): Promise<BackendRun>;
-  /** Absent for a variant that no flag selects. */
+  /** How the command line selects this backend. Absent for a variant of a backend that no flag selects. */
   readonly commandLine?: CommandLine;
   /** Kills the node's process from outside the run. */
   crash(node: RunningNode): Promise<void>;
-  /** Absent if each node has ports of its own, which no other program can take. */
+  /**
+   * Operations for the tests of port conflicts. Absent if each node has ports of its own, which no other program can
+   * take.
+   */
   readonly sharedPorts?: {
     /** Makes another program use the port of a stopped node. */
     take(cluster: Cluster, node: string): Promise<AsyncDisposable>;

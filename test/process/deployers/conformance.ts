@@ -116,7 +116,7 @@ function contract(backend: BackendUnderTest): void {
     assert.ok(run.created() >= 3, "each start is a separate item");
   });
 
-  it("the backend starts a node with chosen files and arguments from then on, and keeps its state", async () => {
+  it("the backend applies new files and arguments to all later starts of a node, and keeps the node's state", async () => {
     await using run = await backend.start(standInPlan(1));
     const { cluster } = run;
     const starts = must(cluster.starts, "the choice of starts");

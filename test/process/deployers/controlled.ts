@@ -14,7 +14,9 @@ const NETWORK = `import { scenario } from "nomos-run";
 export default scenario("controlled").topologyWith((t) => t.validators(2).slotDuration("1s")).build();
 `;
 
-/** Stops and starts a node of a network that `up` has left up, and asks the node itself. */
+/**
+ * Stops and starts a node of a running network through the control API, and queries the node to confirm each change.
+ */
 export async function takesCalls(t: TestContext, { flags, env = {} }: CommandLine): Promise<void> {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "net.scenario.ts"), NETWORK);

@@ -8,7 +8,10 @@ import { eventually } from "../../support/eventually.ts";
 import type { BackendUnderTest } from "./backend-under-test.ts";
 import { standInPlan } from "./stand-in/kind.ts";
 
-/** The stand-in's state has a byte for each start. This many take several requests to a pod. */
+/**
+ * The stand-in node's state has one byte for each earlier start. With this many starts, copying the state to a pod
+ * takes several requests.
+ */
 const EARLIER_STARTS = 1_200_000;
 
 async function hasStarted(cluster: Cluster, name: string, starts: number): Promise<void> {

@@ -108,7 +108,7 @@ async function supervised(
 
 describe("a supervisor and its runner", () => {
   it(
-    "a pod's supervisor reports a node's new response or hang without a further request to the API server",
+    "the supervisor process in a pod pushes a node's changed response or hang to the runner, without a further request to the API server",
     SLOW,
     async (t) => {
       const { node, gateway, transport } = await supervised(t);
@@ -136,27 +136,31 @@ describe("a supervisor and its runner", () => {
     },
   );
 
-  it("the runner tries a port-forward if a stream falls silent before its node has started", SLOW, async (t) => {
-    // The server imitates a firewall that lets the first update through, and then drops the rest without an error.
-    const first = { base64: "", place: { id: "", offset: 0 }, state: { start: 0, exit: null } };
-    const port = await listening(
-      t,
-      createServer((_, response) => response.write(`${JSON.stringify(first)}\n`)),
-    );
-    const { server, api } = await gatewayTo(t, port, port);
-    const upgrades: string[] = [];
-    server.on("upgrade", ({ url = "" }, socket) => {
-      upgrades.push(url);
-      socket.destroy();
-    });
-    const over = new AbortController();
-    t.after(() => over.abort());
-    const supervisor = new SupervisorClient(api, "tests", "pod-0", "token");
-    await new Promise<void>((connected) => void supervisor.follow(async () => connected(), over.signal));
-    await eventually("a port-forward", () => assert.match(upgrades.join(), /pod-0\/portforward/), 20_000);
-  });
+  it(
+    "the runner tries a port-forward if the stream of updates from a pod falls silent before the pod's node has started",
+    SLOW,
+    async (t) => {
+      // The server imitates a firewall that lets the first update through, and then drops the rest without an error.
+      const first = { base64: "", place: { id: "", offset: 0 }, state: { start: 0, exit: null } };
+      const port = await listening(
+        t,
+        createServer((_, response) => response.write(`${JSON.stringify(first)}\n`)),
+      );
+      const { server, api } = await gatewayTo(t, port, port);
+      const upgrades: string[] = [];
+      server.on("upgrade", ({ url = "" }, socket) => {
+        upgrades.push(url);
+        socket.destroy();
+      });
+      const over = new AbortController();
+      t.after(() => over.abort());
+      const supervisor = new SupervisorClient(api, "tests", "pod-0", "token");
+      await new Promise<void>((connected) => void supervisor.follow(async () => connected(), over.signal));
+      await eventually("a port-forward", () => assert.match(upgrades.join(), /pod-0\/portforward/), 20_000);
+    },
+  );
 
-  it("a cached answer is never older than the answer to an earlier direct request", async (t) => {
+  it("a cached response of a node is never older than the response to an earlier direct request", async (t) => {
     const { node, transport } = await supervised(t);
     const seldom = { ...INFO, watchMs: 2_000 };
     await transport.request(seldom);
@@ -177,7 +181,7 @@ describe("a supervisor and its runner", () => {
   });
 
   it(
-    "if a pod's supervisor stops responding, its machine is reported and its cached response is dropped",
+    "if the supervisor process in a pod stops responding, the runner reports the pod's machine and drops the node's cached response",
     SLOW,
     async (t) => {
       const { gateway, server, machines, pod, transport, absences } = await supervised(t);
@@ -214,7 +218,7 @@ describe("a supervisor and its runner", () => {
     await eventually("the echo", async () => assert.equal(program.output.from(0).toString(), "12"));
   });
 
-  it("a pod's supervisor kills its program only after the runner has left", async (t) => {
+  it("the supervisor process in a pod kills its program as abandoned only after the runner has disconnected", async (t) => {
     const { program, over } = await supervised(t, { abandonAfterMs: 100 });
     await systemClock.sleep(300);
     assert.ok(program.isRunning);

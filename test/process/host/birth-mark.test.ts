@@ -28,32 +28,37 @@ test("parses a run id, and rejects any other string", () => {
   }
 });
 
-test("reads the run's mark from a process's resource limits, and ignores unrelated limits", onLinux, () => {
-  const runId = newRunId(wallNow());
-  const limitsOf = (id: string, command: string, ...args: string[]) => {
-    const [shell = "", ...rest] = bornWith(birthMark(id) ?? { soft: 0n, hard: 0n }, command, args);
-    return spawnSync(shell, rest, { encoding: "utf8", env: { PATH: "/usr/bin:/bin" } }).stdout;
-  };
-  assert.equal(readBirthMark(limitsOf(runId, "cat", "/proc/self/limits")), runId);
-  assert.equal(readBirthMark(limitsOf(runId, "env", "-i", "/bin/cat", "/proc/self/limits")), runId);
-  // A run started inside another run marks its own processes, even without the right to raise a limit.
-  const [shell = "", ...args] = bornWith(birthMark(newRunId(wallNow() + 1)) ?? { soft: 0n, hard: 0n }, "/bin/cat", [
-    "/proc/self/limits",
-  ]);
-  assert.notEqual(readBirthMark(limitsOf(runId, shell, ...args)), runId);
-  assert.equal(readBirthMark(spawnSync("cat", ["/proc/self/limits"], { encoding: "utf8" }).stdout), null);
-  for (const [soft, hard] of [
-    ["unlimited", "unlimited"],
-    ["5", "5"],
-    ["2305843009213693952", "unlimited"],
-    ["2305843009213693952", "4611686018427387904"],
-  ]) {
-    assert.equal(readBirthMark(`Max file locks            ${soft}            ${hard}            locks\n`), null);
-  }
-});
+test(
+  "a process's run id can be read from its resource limits, where the runner encodes it, and unrelated limits are ignored",
+  onLinux,
+  () => {
+    const runId = newRunId(wallNow());
+    const limitsOf = (id: string, command: string, ...args: string[]) => {
+      const [shell = "", ...rest] = bornWith(birthMark(id) ?? { soft: 0n, hard: 0n }, command, args);
+      return spawnSync(shell, rest, { encoding: "utf8", env: { PATH: "/usr/bin:/bin" } }).stdout;
+    };
+    assert.equal(readBirthMark(limitsOf(runId, "cat", "/proc/self/limits")), runId);
+    assert.equal(readBirthMark(limitsOf(runId, "env", "-i", "/bin/cat", "/proc/self/limits")), runId);
+    // A run that is started inside another run must tag its processes with its own id, even without the right to raise a
+    // resource limit.
+    const [shell = "", ...args] = bornWith(birthMark(newRunId(wallNow() + 1)) ?? { soft: 0n, hard: 0n }, "/bin/cat", [
+      "/proc/self/limits",
+    ]);
+    assert.notEqual(readBirthMark(limitsOf(runId, shell, ...args)), runId);
+    assert.equal(readBirthMark(spawnSync("cat", ["/proc/self/limits"], { encoding: "utf8" }).stdout), null);
+    for (const [soft, hard] of [
+      ["unlimited", "unlimited"],
+      ["5", "5"],
+      ["2305843009213693952", "unlimited"],
+      ["2305843009213693952", "4611686018427387904"],
+    ]) {
+      assert.equal(readBirthMark(`Max file locks            ${soft}            ${hard}            locks\n`), null);
+    }
+  },
+);
 
 test(
-  "finds a process even after it changes its environment, session, parent, folder and open files",
+  "cleanup finds a run's process even after the process changes its environment, session, parent, folder and open files",
   onLinux,
   async (t) => {
     const runId = newRunId(wallNow());

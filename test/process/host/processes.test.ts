@@ -31,7 +31,10 @@ function sleeper(runId: string, node: string, script = "exec sleep 600") {
   return child;
 }
 
-/** Waits until the given number of a run's processes are sleeping. A process has no marks just after it starts. */
+/**
+ * Waits until the given number of a run's processes are sleeping. Just after it starts, a process can't yet be
+ * recognised as part of the run.
+ */
 async function sleeps(runId: string, count: number): Promise<void> {
   await waitFor({
     clock: systemClock,
@@ -104,7 +107,7 @@ test("ps: start times don't depend on the time zone", (t) => {
   }
 });
 
-test("ps: programs whose environment is hidden belong to the run of their parent or group", async () => {
+test("when processes are listed with ps, a process with a hidden environment belongs to the run of its parent or process group", async () => {
   const [runId, other] = [newRun(), newRun()];
   const hidden = "env -i /bin/sleep";
   const node = sleeper(runId, "a", `${hidden} 601 & (${hidden} 602 &); exec sleep 600`);

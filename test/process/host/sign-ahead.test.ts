@@ -37,7 +37,7 @@ async function stocked(ahead: SignAhead, count: number): Promise<void> {
   });
 }
 
-/** Waits until transfer `n` of the only row is signed. Ignores earlier transfers that arrived late. */
+/** Waits until transfer `n` of the only wallet is signed. Ignores earlier transfers that arrived late. */
 async function signed(ahead: SignAhead, n: number): Promise<void> {
   await waitFor({
     clock: systemClock,
@@ -80,7 +80,7 @@ test("presigned transfers are byte-for-byte identical to those signed inline", a
   }
 });
 
-test("a wallet's transfers are the same whether they are presigned, signed inline or taken back", async (t) => {
+test("a wallet's transfers are the same whether they are presigned, signed inline, or withdrawn and made again", async (t) => {
   const [wallet] = walletsOf(1) as [Wallet];
   const plain = new Lane(wallet);
   const expected = Array.from({ length: 30 }, (_, n) => bodyOf(plain, n));
@@ -138,7 +138,7 @@ test("a signing failure stops the thread and reports the reason", async (t) => {
   assert.match(String(ahead.failed.reason), /"none" is not 64 hex digits/);
 });
 
-test("presigns transfers at rates of 200 per second or more, if all are self-transfers", async (t) => {
+test("a workload presigns its transfers only if it sends at least 200 per second and all of them are self-transfers", async (t) => {
   const wallets = walletsOf(2);
   const started: SignAhead[] = [];
   const signAhead = (rows: readonly SigningRow[]) => {

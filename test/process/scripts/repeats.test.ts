@@ -16,7 +16,7 @@ async function firstAttemptEnds(t: TestContext, verdict: string, events: readonl
   const results = scratch(t);
   const list = join(results, "repeats.txt");
   writeFileSync(list, "");
-  // These repeats must not count as the gate's own.
+  // Record this test's repeated runs in a separate file, so that CI doesn't count them as real repeats.
   process.env[REPEATS_FILE] = list;
   let attempts = 0;
   const passed = await undisturbed(t, (cwd) => {

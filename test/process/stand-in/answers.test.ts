@@ -111,7 +111,7 @@ test("the stand-in's API responds to each recorded request like the real node", 
   const text = JSON.stringify(recorded.answers).replace(/\{(\w+)\}/g, (whole, name: string) => values[name] ?? whole);
   for (const written of JSON.parse(text) as Recorded[]) {
     await t.test(`${written.name}: ${written.method} ${written.path.slice(0, 60)}`, async () => {
-      // Seconds later, a node has deleted a tip that was abandoned, and the ledger of any older block.
+      // Use the node's current tip: within seconds, a node deletes an abandoned tip, and the ledger of any older block.
       const entry: Recorded = JSON.parse(JSON.stringify(written).replaceAll("{tip}", (await node.info()).tip));
       if (!entry.error) return compare(await ask(node, entry), entry);
       // The node refuses a large body and closes the connection, so its answer may or may not reach a client that still writes.

@@ -30,14 +30,18 @@ async function hasSpent(node: RunningNode): Promise<boolean> {
 }
 
 describe("a changed stand-in", { concurrency: 3, skip: REAL_NODE && "a real node can't be changed" }, () => {
-  it("with accepts-any-proof, the stand-in node includes a transfer with an invalid proof", SLOW, async (t) => {
-    const node = await changed(t, "accepts-any-proof");
-    await submit(node);
-    assert.equal(await hasSpent(node), true);
-  });
+  it(
+    "with the planted change accepts-any-proof, the stand-in node includes a transfer with an invalid proof",
+    SLOW,
+    async (t) => {
+      const node = await changed(t, "accepts-any-proof");
+      await submit(node);
+      assert.equal(await hasSpent(node), true);
+    },
+  );
 
   it(
-    "with refuses-opcode, the stand-in node checks the number of proofs first, and then refuses the operation",
+    "with the planted change refuses-opcode, the stand-in node checks the number of proofs, and then refuses the operation",
     SLOW,
     async (t) => {
       const node = await changed(t, "refuses-opcode 0");
@@ -46,25 +50,33 @@ describe("a changed stand-in", { concurrency: 3, skip: REAL_NODE && "a real node
     },
   );
 
-  it("with drops-opcode, the stand-in node accepts the operation but never includes it", SLOW, async (t) => {
-    const node = await changed(t, "drops-opcode 0");
-    const keys = { change_public_key: FEE, funding_public_keys: [FEE], recipient_public_key: FEE };
-    await node.post("/wallet/transactions/transfer-funds", { ...keys, amount: 1 });
-    assert.equal(await hasSpent(node), false);
-  });
+  it(
+    "with the planted change drops-opcode, the stand-in node accepts the operation but never includes it",
+    SLOW,
+    async (t) => {
+      const node = await changed(t, "drops-opcode 0");
+      const keys = { change_public_key: FEE, funding_public_keys: [FEE], recipient_public_key: FEE };
+      await node.post("/wallet/transactions/transfer-funds", { ...keys, amount: 1 });
+      assert.equal(await hasSpent(node), false);
+    },
+  );
 
-  it("with exits-on-opcode, the stand-in node exits when the operation comes with a proof", async (t) => {
+  it("with the planted change exits-on-opcode, the stand-in node exits when the operation comes with a proof", async (t) => {
     const node = await changed(t, "exits-on-opcode 0");
     await assert.rejects(submit(node, []), /422: .*The number of proofs/);
     await assert.rejects(submit(node));
     assert.match((await node.started.finished).stdout, /A panic occurred/);
   });
 
-  it("with genesis-time, the stand-in node misreads the start time and still makes blocks", SLOW, async (t) => {
-    const node = await changed(t, "genesis-time");
-    await until("two blocks", async () => (await node.info()).height > 1);
-    assert.ok((await node.get("/time/info")).current_slot > 800_000_000);
-  });
+  it(
+    "with the planted change genesis-time, the stand-in node misreads the start time and still makes blocks",
+    SLOW,
+    async (t) => {
+      const node = await changed(t, "genesis-time");
+      await until("two blocks", async () => (await node.info()).height > 1);
+      assert.ok((await node.get("/time/info")).current_slot > 800_000_000);
+    },
+  );
 
   it(
     "the stand-in node can give the genesis provider a different declaration id, or omit the declaration",

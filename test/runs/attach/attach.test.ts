@@ -15,7 +15,7 @@ interface Up {
   readonly nodes: readonly { name: string; api: string; testing: string; pid: number }[];
 }
 
-/** With the 54 slots of the settle stage, such a short drive is enough to judge liveness. */
+/** Flags for a very short run. The stage `settle` adds 54 slots, which are enough to judge liveness. */
 const BRIEFLY = ["--profile", "fast", "--duration", "2s"];
 
 const NETWORK = ".topologyWith((t) => t.networkStar().validators(2).executors(1)).wallets(12)";
@@ -112,7 +112,7 @@ describe("attach", { concurrency: 2 }, () => {
       const replay = await nomosRun(t, ["replay", "latest"], { cwd });
       assert.equal(replay.code, 64);
       assert.match(replay.stderr, /attached/);
-      // The attached run deployed no network; the newest one that is up belongs to the other run.
+      // The attached run deployed no network, so `down` must only point to the other run, whose network is still up.
       const down = await nomosRun(t, ["down", path.split("/").at(-1) ?? ""], { cwd });
       const told = `${network.run} is still up; take it down with: nomos-run down ${network.run}\n`;
       assert.ok(down.stdout.endsWith(told), down.stdout);

@@ -26,59 +26,63 @@ const tiny = (name: string, outcome = "passed") => `scenario("${name}").topology
   .withExpectation({ name: "own", judge: () => ({ outcome: "${outcome}", summary: "so", figures: {}, limits: {}, findings: [] }) })
   .without("agreement").withRunDuration("16s").build()`;
 
-test("a slower run exits with 1 against its baseline, and diff does so only with a tolerance", MAIN_PATH, async (t) => {
-  const { cwd, run, say, read } = folderWith(t, {
-    "load.scenario.ts": `export default scenario("load").topologyWith((t) => t.networkFull().validators(3))
+test(
+  "a run that is slower than its baseline exits with 1, but the diff command does so only if it is given a tolerance",
+  MAIN_PATH,
+  async (t) => {
+    const { cwd, run, say, read } = folderWith(t, {
+      "load.scenario.ts": `export default scenario("load").topologyWith((t) => t.networkFull().validators(3))
       .wallets(30).transactionsWith((txs) => txs.rate(4)).expectConsensusLiveness().withRunDuration("120s").build();`,
-    "other.scenario.ts": `export default ${tiny("other")};`,
-  });
-  assert.equal((await run("load.scenario.ts --seed a --out main")).code, 0);
-  const slower = await run(
-    "load.scenario.ts --set consensus.slotMs=2500 --baseline main --reporter junit=reports/ci/junit.xml --reporter github",
-  );
-  assert.equal(slower.code, 1, slower.stderr);
-  assert.match(slower.stdout, /^REGRESSED load: p50 latency went from \S+ to \S+ \(\+2\d %, tolerance 10 %\)/m);
-  assert.match(slower.stdout, /^::error title=load%3A regressed::p50 latency/m);
-  assert.match(read("reports/ci/junit.xml"), /"load against the baseline" name="p50 latency".*\n *<failure /);
-  const { verdict, seed } = readReport(latestRun(cwd));
-  const joined = await say("summary");
-  assert.equal(joined.code, 1, "the summary of a command that regressed");
-  assert.match(joined.stdout, /^REGRESSED load /m);
-  assert.match(
-    read(".nomos-run/summary.html"),
-    />failed<\/strong> 1 passed, 1 plan regressed<.*p50 latency went from/s,
-  );
-  assert.deepEqual([verdict, seed], ["passed", "a"]);
+      "other.scenario.ts": `export default ${tiny("other")};`,
+    });
+    assert.equal((await run("load.scenario.ts --seed a --out main")).code, 0);
+    const slower = await run(
+      "load.scenario.ts --set consensus.slotMs=2500 --baseline main --reporter junit=reports/ci/junit.xml --reporter github",
+    );
+    assert.equal(slower.code, 1, slower.stderr);
+    assert.match(slower.stdout, /^REGRESSED load: p50 latency went from \S+ to \S+ \(\+2\d %, tolerance 10 %\)/m);
+    assert.match(slower.stdout, /^::error title=load%3A regressed::p50 latency/m);
+    assert.match(read("reports/ci/junit.xml"), /"load against the baseline" name="p50 latency".*\n *<failure /);
+    const { verdict, seed } = readReport(latestRun(cwd));
+    const joined = await say("summary");
+    assert.equal(joined.code, 1, "the summary of a command that regressed");
+    assert.match(joined.stdout, /^REGRESSED load /m);
+    assert.match(
+      read(".nomos-run/summary.html"),
+      />failed<\/strong> 1 passed, 1 plan regressed<.*p50 latency went from/s,
+    );
+    assert.deepEqual([verdict, seed], ["passed", "a"]);
 
-  const plain = await say("diff main/latest latest");
-  assert.equal(plain.code, 0);
-  assert.match(plain.stdout, /^p50 latency +\S+ +\S+ +\+2\d % +worse$/m);
-  for (const [line, code] of [
-    ["main/latest latest --tolerance 10%", 1],
-    ["main .nomos-run --tolerance 10", 1],
-    ["latest main --tolerance 10%", 0],
-    ["main latest --tolerance 90%", 0],
-    ["main latest --tolerance 90% --tolerance p50=10%", 1],
-    ["main latest --tolerance recovery=10%", 2],
-    ["main latest --tolerance p51=10%", 64],
-    ["main latest --tolerance ten", 64],
-  ] as const) {
-    assert.equal((await say(`diff ${line}`)).code, code, line);
-  }
-  const { outcome, comparisons } = JSON.parse((await say("diff main latest --tolerance 10 --json")).stdout);
-  assert.deepEqual([outcome, comparisons[0].plan[0].path], ["failed", "consensus.slotMs"]);
+    const plain = await say("diff main/latest latest");
+    assert.equal(plain.code, 0);
+    assert.match(plain.stdout, /^p50 latency +\S+ +\S+ +\+2\d % +worse$/m);
+    for (const [line, code] of [
+      ["main/latest latest --tolerance 10%", 1],
+      ["main .nomos-run --tolerance 10", 1],
+      ["latest main --tolerance 10%", 0],
+      ["main latest --tolerance 90%", 0],
+      ["main latest --tolerance 90% --tolerance p50=10%", 1],
+      ["main latest --tolerance recovery=10%", 2],
+      ["main latest --tolerance p51=10%", 64],
+      ["main latest --tolerance ten", 64],
+    ] as const) {
+      assert.equal((await say(`diff ${line}`)).code, code, line);
+    }
+    const { outcome, comparisons } = JSON.parse((await say("diff main latest --tolerance 10 --json")).stdout);
+    assert.deepEqual([outcome, comparisons[0].plan[0].path], ["failed", "consensus.slotMs"]);
 
-  for (const [line, said] of [
-    ["other.scenario.ts --baseline main", /the baseline has runs of load, but none of other/],
-    ["load.scenario.ts --baseline absent", /NR-CLI-RUN-UNKNOWN/],
-    ["load.scenario.ts --tolerance 5", /--tolerance needs --baseline/],
-    ...["0/2", "3/2", "2", "1/0"].map((shard) => [`load.scenario.ts --shard ${shard}`, /--shard can't be/] as const),
-  ] as const) {
-    const { code, stderr } = await say(`${line} --backend sim`);
-    assert.match(stderr, said);
-    assert.equal(code, 64);
-  }
-});
+    for (const [line, said] of [
+      ["other.scenario.ts --baseline main", /the baseline has runs of load, but none of other/],
+      ["load.scenario.ts --baseline absent", /NR-CLI-RUN-UNKNOWN/],
+      ["load.scenario.ts --tolerance 5", /--tolerance needs --baseline/],
+      ...["0/2", "3/2", "2", "1/0"].map((shard) => [`load.scenario.ts --shard ${shard}`, /--shard can't be/] as const),
+    ] as const) {
+      const { code, stderr } = await say(`${line} --backend sim`);
+      assert.match(stderr, said);
+      assert.equal(code, 64);
+    }
+  },
+);
 
 test(
   "shards divide a folder of scenarios, and their summary is green only if all of them are",
@@ -116,7 +120,7 @@ test(
   },
 );
 
-test("summary joins only the shards of one command, counts other jobs, and names what it leaves out", async (t) => {
+test("summary merges only shards of the same command, also counts runs outside the shards, and names the files that it ignores", async (t) => {
   const { cwd, run, say } = folderWith(t, {
     "a.scenario.ts": `export default ${tiny("a")};`,
     "b.scenario.ts": `export default ${tiny("b", "failed")};`,

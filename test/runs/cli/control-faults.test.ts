@@ -21,7 +21,7 @@ describe("calls of the control API", { concurrency: 2 }, () => {
     assert.equal(await slow("validator-0"), 200);
   });
 
-  it("/skip refuses a payment that only a killed node had, and the blocked wallet's error names that payment", {
+  it("the control API's /skip refuses to wait for a payment that only a killed node had, and the blocked wallet's error names that payment", {
     skip,
   }, async (t) => {
     const { ctl, post } = await held(t, network("", 3), "--clock", "fast");

@@ -26,7 +26,7 @@ function filesWith(folder: string, text: string): string[] {
   return files.filter((name) => readFileSync(join(folder, name), "latin1").includes(text));
 }
 
-test("a network that is up takes calls to its control API only from its owner", MAIN_PATH, async (t) => {
+test("the control API of a running network accepts calls only from the network's owner", MAIN_PATH, async (t) => {
   const { cwd, run, folder, up, url, ctl, post, status } = await held(t, quicklyFinal());
   const secret = new URL(url).pathname.slice(1);
   const calls = () => foldSteps(readEvents(folder));
@@ -162,7 +162,7 @@ test("a network that is up takes calls to its control API only from its owner", 
 
   await t.test("a payment that waits for change is cancelled if its control API client disconnects", async () => {
     const hangUp = new AbortController();
-    // Only the stopped node has the payment that holds the wallet's note.
+    // The payment that reserves the wallet's note is known only to the stopped node.
     const gone = post("/pay", { from: "alice", to: "bob", amount: 8 }, hangUp.signal);
     const waiting = () => calls().find(({ title }) => title.includes("free notes"));
     await eventually("the payment to wait", () => assert.ok(waiting()));
@@ -240,10 +240,10 @@ test("a network that is up takes calls to its control API only from its owner", 
   assert.equal((await nomosRun(t, ["recheck", run], { cwd })).code, 0);
 });
 
-test("a payment that waits for change goes through another node if its node stops", async (t) => {
+test("a payment that waits for the change of an earlier payment is sent through another node if its own node stops", async (t) => {
   const { folder, ctl, post } = await held(t, network("", 3));
   const pay = { from: "alice", to: "bob" };
-  // Only a stopped node has the payment that holds the wallet's note.
+  // The payment that reserves the wallet's note is known only to a stopped node.
   await post("/links/cut", { nodes: ["validator-2"] });
   const lost = (await ctl("pay alice bob 7 --via validator-2")).stdout.trim();
   await post("/nodes/validator-2/stop");
@@ -257,30 +257,34 @@ test("a payment that waits for change goes through another node if its node stop
   assert.equal((await waiting).status, 200);
 });
 
-test("a network with a service takes calls to its control API until its runner leaves", MAIN_PATH, async (t) => {
-  const service = '.service("app", { program: "sh", input: "echo hello\\n", ready: { log: "hello" } })';
-  const { cwd, run, up, url, post } = await held(t, network(service));
+test(
+  "the control API of a running network with a service accepts calls until the runner process ends",
+  MAIN_PATH,
+  async (t) => {
+    const service = '.service("app", { program: "sh", input: "echo hello\\n", ready: { log: "hello" } })';
+    const { cwd, run, up, url, post } = await held(t, network(service));
 
-  await t.test("ctl --run follows a link to the run's folder", async () => {
-    assert.equal((await ask(["ctl", "url", "--run", ".nomos-run/latest"], { cwd })).stdout, `${url}\n`);
-  });
-
-  await t.test("a refused shift of a service's clock doesn't break later cuts", async () => {
-    const shift = await post("/backend/nodes/app/act", { act: { clockOffsetMs: 5 } });
-    const cut = await post("/links/cut", { nodes: ["validator-1"] });
-    assert.deepEqual([shift.status, cut.status], [404, 200]);
-  });
-
-  await t.test("a runner that leaves its network first ends the cuts and pauses of the control API", async () => {
-    assert.equal((await post("/nodes/validator-1/pause")).status, 200);
-    assert.ok(await endHolder(run, systemClock));
-    const { api } = JSON.parse(up.stdout).nodes[1];
-    await eventually("the node to have its peer", async () => {
-      const answer = await fetch(`${api}/network/info`, { signal: AbortSignal.timeout(2_000) });
-      assert.equal(((await answer.json()) as { n_peers: number }).n_peers, 1);
+    await t.test("ctl --run follows a link to the run's folder", async () => {
+      assert.equal((await ask(["ctl", "url", "--run", ".nomos-run/latest"], { cwd })).stdout, `${url}\n`);
     });
-  });
-});
+
+    await t.test("a refused shift of a service's clock doesn't break later cuts", async () => {
+      const shift = await post("/backend/nodes/app/act", { act: { clockOffsetMs: 5 } });
+      const cut = await post("/links/cut", { nodes: ["validator-1"] });
+      assert.deepEqual([shift.status, cut.status], [404, 200]);
+    });
+
+    await t.test("a runner that leaves its network first ends the cuts and pauses of the control API", async () => {
+      assert.equal((await post("/nodes/validator-1/pause")).status, 200);
+      assert.ok(await endHolder(run, systemClock));
+      const { api } = JSON.parse(up.stdout).nodes[1];
+      await eventually("the node to have its peer", async () => {
+        const answer = await fetch(`${api}/network/info`, { signal: AbortSignal.timeout(2_000) });
+        assert.equal(((await answer.json()) as { n_peers: number }).n_peers, 1);
+      });
+    });
+  },
+);
 
 test("ctl refuses a wrong command line before it looks for a network", async (t) => {
   for (const [line, says] of [
@@ -298,7 +302,7 @@ test("ctl refuses a wrong command line before it looks for a network", async (t)
 });
 
 describe("a network that up starts for a command", { concurrency: 2 }, () => {
-  it("faults that are still active when the command run by up exits are healed, and don't fail the run", (t) =>
+  it("with up -- COMMAND, faults that are still active when the command exits are healed, and don't fail the run", (t) =>
     undisturbed(t, async (cwd) => {
       const line = "ctl kill validator-2; ctl delay 20ms validator-0; ctl partition validator-1; ctl pause validator-1";
       const { code, stderr } = await withCommand(t, cwd, line, network("", 3)).finished;
@@ -310,7 +314,7 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
       );
     }));
 
-  it("if the command that up runs fails, the report has its last output, without the control API's secret", (t) =>
+  it("if the command in up -- COMMAND fails, the report has its last output, without the control API's secret", (t) =>
     undisturbed(t, async (cwd) => {
       const line = 'echo "expected $((5 + 5)), got 0"; echo "$NOMOS_CONTROL" > /dev/stderr; exit 1';
       const { code, stdout, stderr } = await withCommand(t, cwd, line, network("", 1), "--seed", "7").finished;
@@ -327,7 +331,7 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
     }));
 
   it(
-    "ctl skip moves the nodes' clocks, but the command that up runs keeps real time",
+    "ctl skip moves the nodes' clocks, but the command in up -- COMMAND keeps real time",
     { skip: process.platform !== "linux" },
     (t) =>
       undisturbed(t, async (cwd) => {
@@ -375,7 +379,9 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
       }),
   );
 
-  it("the command that up runs isn't stopped when a check fails", { skip: process.platform !== "linux" }, async (t) => {
+  it("the command in up -- COMMAND isn't stopped when a check fails", {
+    skip: process.platform !== "linux",
+  }, async (t) => {
     const line = `kill -9 $(sed -n 's/.*"pid"://p' "$NOMOS_NETWORK_FILE" | head -1); ctl skip 3m; echo summary`;
     const { code, stdout, stderr } = await withCommand(t, scratch(t), line, SLOW_CHAIN, "--clock", "fast").finished;
     assert.deepEqual([code, stdout], [1, "summary\n"], stderr);

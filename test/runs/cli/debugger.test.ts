@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import { eventually } from "../../support/eventually.ts";
 import { scratch, start } from "../../support/program.ts";
 
-/** The npm package runs the same code, but not every build makes it. */
+/** The test debugs the sources. The npm package runs the same code, but isn't always built. */
 const CLI = join(import.meta.dirname, "../../../cli.ts");
 const TYPED = `import { scenario } from "nomos-run";
 export default scenario("typed").topologyWith((t) => t.validators(1))

@@ -149,7 +149,7 @@ test("prune keeps added and edited files in a run that was killed, and in one of
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), "text");
     }
-    // A real node writes its state before the guardian's last line.
+    // Write the guardian's log last, because in a real run the nodes write their state before the guardian's last line.
     writeFileSync(join(folder, "guardian.log"), "");
   }
   writeFileSync(join(killed, "sources/a.scenario.ts"), "// my attempt\n", { flag: "a" });

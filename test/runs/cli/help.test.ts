@@ -27,7 +27,7 @@ describe("help and version", { concurrency: 4 }, () => {
     assert.doesNotMatch(stdout, /--deployer/);
   });
 
-  it("the help groups a small command's flags too, unless a flag means something else in the run command", async (t) => {
+  it("the help of a small command groups its flags like those of run, unless a flag has another meaning there", async (t) => {
     const { stdout } = await nomosRun(t, ["prune", "--help"], { cwd });
     assert.match(stdout, /^Options:\n {2}--keep <n> [^]*^Output:\n {2}--out [^]*^Help:\n/m);
   });

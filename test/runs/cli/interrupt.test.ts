@@ -47,7 +47,7 @@ test("Ctrl-C to the process group ends the run cleanly, even if a parent passes 
   assert.equal(report.verdict, "interrupted");
   assert.equal(report.inventory.created, report.inventory.removed);
   assert.deepEqual(report.errors, []);
-  // If the run had been cut short, the guardian would have been killed before it wrote this.
+  // This line shows an orderly teardown: a second Ctrl-C would have killed the guardian before it wrote the line.
   assert.match(readFileSync(join(folder, "guardian.log"), "utf8"), /removed: nothing is left\n$/);
   const events = readEvents(folder);
   assert.equal(events.at(-1)?.type, "run.ended");
@@ -114,7 +114,8 @@ test("a second Ctrl-C ends a run with --keep while it hands its nodes to the gua
   process.kill(run.pid, "SIGINT");
   await awaitEvent(cwd, "the end of the drive", (event) => event.type === "stage.ended" && event.stage === "drive");
   await systemClock.sleep(NEXT_MOMENT_MS);
-  // A runner that still waits for a CPU hasn't noticed that the half second is over.
+  // Wait until the runner is idle. While it still waits for a CPU, it would treat the second signal as a duplicate of
+  // the first.
   await eventually("the runner to sleep", () =>
     assert.match(execFileSync("ps", ["-o", "stat=", "-p", `${run.pid}`], { encoding: "utf8" }), /^\s*S/),
   );

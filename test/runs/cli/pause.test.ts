@@ -6,7 +6,7 @@ import { must } from "../../../lib/core/errors.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, nomosRun, readReport, scratch, start } from "../../support/program.ts";
 
-/** This scenario's check doesn't wait, so a busy machine can't excuse the failure. */
+/** This scenario's check fails at once and has no deadline, so a busy machine can't make the failure inconclusive. */
 const FAILING = `import { scenario } from "nomos-run";
 export default scenario("failing").topologyWith((t) => t.validators(1))
   .steps(async ({ nodes: [a], expect }) => {

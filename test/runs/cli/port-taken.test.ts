@@ -5,8 +5,8 @@ import test from "node:test";
 import { latestRun, nomosRun, readEvents, scratch } from "../../support/program.ts";
 
 /**
- * The first node also takes the second one's port. Once the network is driven, the second fails with exit code 1, as
- * most programs do.
+ * In this scenario, the first node also takes the second node's port. Once the stage `drive` begins, the second node
+ * exits with code 1, as most programs do if their port is taken.
  */
 const GREEDY = `import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";

@@ -19,7 +19,7 @@ async function finalBlock(t: TestContext, cwd: string, ...flags: readonly string
 
 function assertGlance({ text, lines, screen }: Awaited<ReturnType<typeof finalBlock>>, most: number): void {
   assert.ok(lines.length <= most, text);
-  // The screen's last line is that of the next prompt, and the command itself takes one more.
+  // The output must fit a screen of 35 lines, together with the typed command and the next prompt.
   assert.ok(screen.length < 35, screen.join("\n"));
   for (const line of screen) assert.ok(line.length <= 100, line);
   assert.doesNotMatch(screen.join("\n"), /warning|error |doesn't answer|\(transactions \d/);
@@ -125,7 +125,7 @@ describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
     assert.equal(block.lines.at(-1), `  next    nomos-run report ${runId} --open`);
   });
 
-  it("a run with two failures fits the screen, and its verdict begins with their broken limits", async (t) => {
+  it("the output of a run with two failures fits the screen, and begins with the limits that were exceeded", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "it.scenario.ts"), TWO_CAUSES);
     const block = await finalBlock(t, cwd, "--seed", "g");

@@ -22,7 +22,7 @@ for (const env of [{ CI: "true" }, { TF_BUILD: "True" }] as Record<string, strin
 }
 
 for (const args of [[], ["validator-1"], ["--follow"]]) {
-  test(`${["logs", ...args].join(" ")} reads no further than its reader, and loses nothing`, async (t) => {
+  test(`${["logs", ...args].join(" ")} reads the logs no faster than its output is consumed, and loses nothing`, async (t) => {
     if (process.platform !== "linux") return t.skip("only Linux tells how much a process has read");
     const cwd = scratch(t);
     mkdirSync(join(cwd, "run/logs"), { recursive: true });

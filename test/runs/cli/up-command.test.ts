@@ -180,7 +180,7 @@ fs.writeFileSync("began", "");`;
   assert.deepEqual([code, stdout], [130, "full 7 localhost,NODE,127.0.0.1 localhost,NODE,127.0.0.1\n200\n"], stderr);
 });
 
-test("commands in steps bypass an HTTP proxy for the nodes, and up without a command says which variable to set", async (t) => {
+test("commands in scenario steps get a no_proxy variable for the nodes, and up without a command tells the user to set it", async (t) => {
   const cwd = scratch(t);
   const env = { https_proxy: "http://127.0.0.1:1", no_proxy: "localhost" };
   const { stdout, stderr } = await up(t, cwd, ["--json"], ONE_NODE, env).finished;

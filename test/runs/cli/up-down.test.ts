@@ -154,7 +154,8 @@ describe("up and down", { concurrency: 2 }, () => {
     await nomosRun(t, ["down", runId], { cwd });
 
     const other = scratch(t);
-    // The first block must not come before the signal, however long this process is kept from sending that.
+    // Slots are very long, so that no block can end the boot before the signal arrives, even if this process is
+    // delayed.
     const slow = `import { scenario } from "nomos-run";
 export default scenario("slow").topologyWith((t) => t.validators(2).slotDuration("10m")).withRunDuration("10h").build();`;
     writeFileSync(join(other, "net.scenario.ts"), slow);

@@ -90,7 +90,7 @@ test("the $ imported from zx keeps a secret out of the command's text", async (t
   assert.equal(readFileSync(join(cwd, "got"), "utf8"), "canary-1234\n");
 });
 
-test("--quiet silences a task, and still sets the task's own option of that name", async (t) => {
+test("--quiet silences a task, and also sets the task's own option if that is named quiet", async (t) => {
   const cwd = withTask(t, 'await fs.appendFile("got", options.quiet);', '{ quiet: { summary: "q" } }');
   const { code, stdout, stderr } = await nomosRun(t, ["task", "own", "--quiet"], { cwd });
   assert.deepEqual([code, stdout, stderr], [0, "", ""]);
@@ -98,7 +98,7 @@ test("--quiet silences a task, and still sets the task's own option of that name
   assert.equal(readFileSync(join(cwd, "got"), "utf8"), "yesno");
 });
 
-test("the executable copies, packs and runs the shipped scenario with a task, at each verbosity", async (t) => {
+test("the executable can copy, bundle and run the shipped scenario that has a task, both with --quiet and with --verbose", async (t) => {
   const cwd = scratch(t);
   const run = async (line: string) => {
     const ended = await nomosRun(t, line.split(" "), { cwd });

@@ -29,7 +29,7 @@ before(() => {
 });
 after(() => rmSync(lab, { recursive: true, force: true }));
 
-/** Runs the executable in the lab, without this process's environment. */
+/** Runs the executable in the tests' temporary folder, without this process's environment. */
 function run(args: string[], env: Record<string, string> = {}, cwd = lab) {
   return spawnSync(executable, args, { cwd, env: { HOME: lab, ...env }, encoding: "utf8", timeout: 60_000 });
 }

@@ -22,7 +22,7 @@ const LINES = [
   "end",
 ];
 
-test("byHand runs lines appended to a file as steps, survives mistakes, and resumes where it last stopped", async (t) => {
+test("the step byHand executes each line that a user appends to a file, survives invalid lines, and resumes where it last stopped", async (t) => {
   const out = scratch(t);
   const file = join(out, "commands.txt");
   const plan = scenario("by-hand")

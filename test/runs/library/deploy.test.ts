@@ -68,7 +68,8 @@ describe("deploy", { concurrency: 2 }, () => {
       }
       const judged = report.expectations.map(({ expectation }) => expectation);
       for (const name of ["agreement", "no-unexpected-exit"]) assert.ok(judged.includes(name), name);
-      // Three nodes, one of them started twice, and the reservation of their addresses.
+      // Five resources: the processes of three nodes, one more for a node's second start, and the reservation of their
+      // addresses.
       assert.deepEqual([report.inventory.created, report.inventory.removed], [5, 5]);
       assert.deepEqual(markedProcesses(report.runId), []);
       assert.deepEqual(readReport(cluster.folder), report);

@@ -12,7 +12,7 @@ const plan = scenario("library-steps")
   .wallets(2)
   .build();
 
-test("a simulated network stands still between a program's calls, so equal calls give equal events", async (t) => {
+test("simulated time stands still between a program's library calls, so the same calls produce the same events", async (t) => {
   const drive = async (idleMs: number) => {
     await using cluster = await deploy(plan, { deployer: "sim", seed: "held", out: scratch(t) });
     const height = await cluster.steps(async ({ nodes, expect }) => {
@@ -43,7 +43,7 @@ test("a failed step rejects with its line and the run folder, and fails the run"
   assert.equal((await cluster.close()).verdict, "failed");
 });
 
-test("a simulated network that waits for its program ends when its signal aborts", async (t) => {
+test("a simulated network from deploy() ends as interrupted if its abort signal fires while it waits for the next call", async (t) => {
   const abort = new AbortController();
   const cluster = await deploy(plan, { deployer: "sim", out: scratch(t), signal: abort.signal });
   abort.abort();

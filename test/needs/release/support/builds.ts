@@ -35,7 +35,7 @@ export function release(checkout: string): string {
   copyCheckout(checkout);
   const [kept, own] = [join(REPOSITORY, "dist/.packages"), join(checkout, "dist/.packages")];
   for (const folder of [kept, own]) mkdirSync(folder, { recursive: true });
-  // The other versions of Node are large, and no part of a release.
+  // Don't copy the other cached versions of Node: they are large, and a release doesn't include them.
   const needed = readdirSync(kept).filter((name) => !/^node-\d/.test(name));
   for (const name of needed) execFileSync("cp", ["-a", join(kept, name), own]);
   execFileSync(process.execPath, ["build.mjs", "--all"], { cwd: checkout, stdio: "pipe" });

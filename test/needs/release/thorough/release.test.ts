@@ -149,7 +149,7 @@ describe("a release", () => {
   });
 
   const noEngine = engineAnswers() ? false : "there is no Docker Engine";
-  test("uses the image archive next to the program if the engine has a different architecture", {
+  test("nomos-run uses the image archive next to its executable if the Docker Engine has a different CPU architecture", {
     skip: noEngine,
   }, () => {
     const executable = join(built, named("-linux-arm64"));

@@ -49,7 +49,7 @@ describe("the connection to an API server", { concurrency: true }, () => {
     });
   }
 
-  it("the Kubernetes client counts a gateway's errors as an outage, but not those of the proxy to a pod", async (t) => {
+  it("the Kubernetes client treats status 502, 503 and 504 as a cluster outage, unless the request was proxied to a pod", async (t) => {
     const outagesOf = async (path: string) => {
       const { api, outages } = await connected(t, [200, 502, 503, 504]);
       await api.call("ask", { path });
@@ -60,7 +60,7 @@ describe("the connection to an API server", { concurrency: true }, () => {
   });
 
   it(
-    "the Kubernetes client repeats a renewal of the login that fails, and reports the wait as an outage",
+    "the Kubernetes client retries if renewing its credentials fails, and reports the wait as an outage",
     SLOW,
     async (t) => {
       const calls = join(scratch(t), "calls");

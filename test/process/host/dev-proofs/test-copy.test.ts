@@ -60,7 +60,7 @@ const prove = ({ provingKey, witnessOf }: Circuit, a = 7n) => snarkjs.groth16.pr
 const accepts = ({ verificationKey }: Circuit, { publicSignals, proof }: Awaited<ReturnType<typeof prove>>) =>
   snarkjs.groth16.verify(verificationKey, publicSignals, proof);
 
-test("a proof made with a test copy's dev keys is valid only for its own public inputs", async () => {
+test("a proof made with dev keys, the throw-away keys of a node's test copy, is valid only for its own public inputs", async () => {
   const { real, light } = await circuits();
   const [proved, other] = [await prove(light), await prove(light, 8n)];
   assert.deepEqual(proved.publicSignals, (await prove(real)).publicSignals);
@@ -143,7 +143,7 @@ test("an executable from which no test copy can be made is refused with the reas
 test("no test copy is made from a truncated executable", async () => {
   const random = randomStream("cut off");
   const { file, layout } = executableWith();
-  // Without a table of sections, only the keys can show the cut.
+  // Without the ELF section table, only the embedded keys can reveal that the file is truncated.
   const stripped = Buffer.from(file).fill(0, 40, 64);
   for (let round = 0; round < 60; round++) {
     const [content, end] = round % 2 === 0 ? [file, file.length] : [stripped, layout.table[1]];

@@ -23,9 +23,9 @@ const HOUR_MS = 3_600_000;
 /** The time limit of all tests together, so that a single wait of this length fails them unless it is skipped. */
 const WAIT_S = 600;
 const WAIT_MS = WAIT_S * 1_000;
-/** The clock begins a year ahead, so that a real time of day can't pass for its own. */
+/** The fast clock starts a year ahead, so that a test can't mistake the real time for the fast clock's time. */
 const WALL = Date.now() + 365 * 24 * HOUR_MS;
-/** With this argument, a process gets the rules for services. */
+/** With this argument, the fast clock treats the started process as a service instead of a node. */
 const AS_SERVICE = "as a service";
 const skip = (process.platform !== "linux" || spawnSync("cc", ["--version"]).error) && "needs Linux and a C compiler";
 
@@ -34,7 +34,10 @@ export function testFastClock(how: string, waitFlags: readonly string[] = []): v
   void describe(`the fast clock, ${how}`, { skip, timeout: WAIT_MS }, () => defineTests(waitFlags));
 }
 
-/** A shell's command that outlives it has lost its clock, and would keep the test's process waiting for its pipes. */
+/**
+ * Kills a process and its children. A surviving child would have lost the fast clock, and its open pipes would keep the
+ * test's process waiting.
+ */
 function killWithChildren(child: ChildProcess): void {
   const path = `/proc/${child.pid}/task/${child.pid}/children`;
   const children = child.kill("SIGSTOP") ? attempt(() => readFileSync(path, "utf8"))?.match(/\d+/g) : [];
@@ -174,7 +177,7 @@ function defineTests(waitFlags: readonly string[]): void {
       using _running = start(clock, "sh", "-c", script, AS_SERVICE);
       const began = performance.now();
       await clock.sleep(HOUR_MS / 2);
-      // Each datagram to the outside would cost two real seconds.
+      // If the fast clock took these datagrams for traffic that leaves the run, each would cost two real seconds.
       within(performance.now() - began, 0, 50_000);
     });
   }
@@ -183,7 +186,8 @@ function defineTests(waitFlags: readonly string[]): void {
     await using clock = await FastClock.start(WALL, parts);
     await using server = createServer((_, response) => setTimeout(() => response.write("late"), 300));
     await clock.realWaits.watch(() => once(server.listen(0, "127.0.0.1"), "listening"));
-    // The keeper handles commands in order, so it knows about the server once this sleep has ended.
+    // The process that advances the fast clock handles commands in order, so it knows about the server once this sleep
+    // has ended.
     await clock.sleep(1);
     const { port } = server.address() as AddressInfo;
     const script = `exec 3<>/dev/tcp/127.0.0.1/${port}; printf 'GET / HTTP/1.0\r\n\r\n' >&3; read -t 5 <&3 && exec sleep 120`;
@@ -274,7 +278,8 @@ function defineTests(waitFlags: readonly string[]): void {
         setTimeout(() => response.setHeader("connection", "close").end(), 100);
       });
       await once(server.listen(0, "127.0.0.1"), "listening");
-      // This address belongs to a node or a service, so a connection to it alone doesn't stop the clock from jumping.
+      // This address counts as that of a node or a service, so an open connection to it doesn't by itself stop the fast
+      // clock from jumping.
       await using silent = createServer(() => undefined);
       await once(silent.listen(0, "127.0.8.3"), "listening");
       using _connections = { [Symbol.dispose]: () => silent.closeAllConnections() };

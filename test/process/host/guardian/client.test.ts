@@ -173,7 +173,7 @@ test("the guardian process reports a process that starts after its caller stoppe
   hurry(false);
   process.kill(late.pid, "SIGCONT");
   await awaitStarts(2);
-  // A process has no environment, and so no name, during its `exec`.
+  // Retry, because during its `exec` a process has no environment from which its node's name could be read.
   await eventually("both processes", () => assert.deepEqual(new Set(started), new Set(inFixture())));
   assert.deepEqual((await late.stop()).left, []);
   assert.deepEqual(processesOf(id), []);

@@ -33,7 +33,8 @@ if (command === "guardian") {
         : { command: "/bin/sh", args },
   });
   if (mode === "die-before-nodes") process.kill(process.pid, "SIGKILL");
-  // The clean-up command creates a file to show that it ran. In a kept run, it lasts for several scans of `clean`.
+  // The clean-up command creates a file to show that it ran. In the mode `keep`, it sleeps first, so that `clean` scans
+  // the processes several times while it runs.
   const work = mode === "keep" ? "sleep 1" : "true";
   await guardian.atEnd(["-c", `${work} && : > "$0"`, `${folder}/cleaned-up`], {});
   mkdirSync(`${folder}/logs`, { recursive: true });

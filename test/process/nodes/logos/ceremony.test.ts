@@ -8,7 +8,7 @@ import { findCheckout } from "../../../../lib/nodes/logos/unknown/checkout.ts";
 import { parseYaml, valueAt } from "../../../../lib/nodes/logos/unknown/document.ts";
 import { standInCheckout } from "../../../support/checkout.ts";
 
-test("a genesis tool that takes excluded keys instead of a faucet makes the plan's notes and no others", async (t) => {
+test("if the genesis tool takes a list of excluded keys instead of a faucet, the genesis has exactly the plan's notes", async (t) => {
   const { plan, binding } = SAMPLE;
   const { definitions } = await ceremonyOf(findCheckout(standInCheckout(t, { faucet: "consensus-excluded-keys" }), {}));
   const { deployment } = await must(definitions[0], "a definition").define(plan, binding);

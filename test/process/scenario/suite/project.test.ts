@@ -79,7 +79,8 @@ test("paths in the project file are relative to it, and its tag filter doesn't e
 
 test("keepOnFailure in the project file doesn't conflict with --watch", async (t) => {
   const { say } = project(t, "export default { keepOnFailure: true };");
-  // That conflict would be reported before the one with --ui, which ends the command here.
+  // A conflict between keepOnFailure and --watch would be reported first. So the error about --ui shows that there is
+  // none, and it also ends the command.
   assert.match((await say("run --watch --ui")).stderr, /--watch can't be used with --ui/);
 });
 

@@ -1,4 +1,4 @@
-/** Tests how many findings a search of real nodes makes of its failures, and from which runs. */
+/** Tests how a search of real nodes groups its failures into findings, and which run represents each finding. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -45,7 +45,7 @@ async function search(t: TestContext) {
   const setting = { ...opened.setting, isSimulated: () => false };
   const options = { ...opened, setting, memory: new Memory(opened.saved, "nodes", "build") };
   const findings = new Findings(options);
-  /** Makes one trial with these bugs, and finishes its findings. */
+  /** Records one trial that shows these bugs, and shrinks the resulting findings. */
   const finish = async (bugsIn: (document: WrittenDocument) => readonly Failure[]) => {
     findings.add(ran(bugsIn(written.document)), 1);
     for (let [group] = findings.unshrunk; group; [group] = findings.unshrunk) {
@@ -61,7 +61,7 @@ async function search(t: TestContext) {
   return { options, findings, finish, read, names: () => [...findings.groups.keys()] };
 }
 
-test("failures with the same grouping key form one finding, which uses the cheapest trial and keeps all their names", async (t) => {
+test("a search groups failures with the same key into one finding, which uses the cheapest trial and keeps the names of all failures", async (t) => {
   const { findings, names } = await search(t);
   for (const [i, durationMs] of [240_000, 120_000, 180_000].entries())
     findings.add(ran([failure(`late ${i}`, { identity: astray() })], { ...written.document, durationMs }), i + 1);
@@ -82,7 +82,7 @@ test("a finding is represented by a trial in which no other bug crashed a node, 
   assert.deepEqual(startsAfter(120_000, crash), [240_000, 120_000]);
 });
 
-test("two findings merge if the first one's shrunk scenario shows both bugs, and separate once a trial shows only one", async (t) => {
+test("two findings merge if the first one's shrunk scenario shows both bugs, and split again once a trial shows only one bug", async (t) => {
   const { findings, finish, names, read, options } = await search(t);
   const both = [failure("a"), failure("b")];
   await finish((document) => (has(document, "kill") ? both : []));
@@ -126,7 +126,7 @@ test("failures that always occur in the same trials merge before shrinking, and 
   assert.match(read("index.md"), /keep-up-a/);
 });
 
-test("a merged failure is shrunk separately if the main failure doesn't repeat, or its shrunk scenario no longer shows both", async (t) => {
+test("a failure that was merged into a finding is shrunk separately if the finding's main failure doesn't recur, or if the shrunk scenario no longer shows both", async (t) => {
   const both = [failure("a"), failure("b")];
   const shrinksAway = (document: WrittenDocument) =>
     has(document, "kill") ? both.slice(0, has(document, "pause") ? 2 : 1) : [];
@@ -153,7 +153,7 @@ test("a merged finding gets the worst severity of its failures, and a security b
   assert.deepEqual(await joined(failure("theft", { rule: "value-created" })), [["theft", "money"]]);
 });
 
-test("a failure isn't merged indirectly into a finding whose shrunk scenario doesn't show that failure", async (t) => {
+test("a failure doesn't follow another failure into a merged finding if that finding's shrunk scenario doesn't show it", async (t) => {
   const { findings, names } = await search(t);
   const all = [failure("panic", { role: "crash" }), ERROR, failure("a")];
   findings.add(ran([]), 1);
@@ -191,7 +191,7 @@ test("a finding is marked for private disclosure if it includes a chain stall th
 
 test("a bug is merged only into a finding that occurred in all of the bug's trials, and a crash is never merged", async (t) => {
   const all = [failure("a"), failure("b"), ERROR, ...["x", "y"].map((bug) => failure(bug, { role: "crash" }))];
-  // The digits of each number choose the failures of three trials.
+  // Each group of five bits in `choice` selects the failures of one of three trials.
   for (let choice = 1; choice < 2 ** 15; choice += 2_731) {
     const { findings } = await search(t);
     const trials = [0, 5, 10].map((shift) => all.filter((_, i) => (choice >> (shift + i)) & 1));
@@ -216,7 +216,7 @@ test("two findings don't merge if a trial has shown one without the other before
   assert.deepEqual(names(), ["b", "a"]);
 });
 
-test("a finding prefers a longer trial that fails early to a shorter trial that fails long after its workloads end", async (t) => {
+test("a finding is represented by the trial that fails soonest, even if another trial's scenario is shorter", async (t) => {
   const { findings } = await search(t);
   findings.add(ran([failure("a", { atMs: 200_000 })], { ...written.document, durationMs: 90_000 }), 1);
   findings.add(ran([failure("a", { atMs: 100_000 })], { ...written.document, durationMs: 120_000 }), 2);
@@ -238,7 +238,7 @@ test("a crash that appears only during shrinking becomes a finding, but a rule v
   assert.doesNotMatch(read("keep-up-panic.scenario.ts"), /kill/);
 });
 
-test("a .fail mark covers the bugs listed on its finding's page, and no other bug of the same group", async (t) => {
+test("an expected-failure mark (.fail) covers only the bugs that its finding's report lists, and no similar bug found later", async (t) => {
   const { findings, options } = await search(t);
   const late = (name: string) => ran([failure(name, { identity: astray() })]);
   findings.add(late("a"), 1);

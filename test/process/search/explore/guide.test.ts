@@ -48,7 +48,10 @@ async function optionsFor(t: TestContext) {
   return { ...opened, seed: "s", shard: SHARD, carried, memory: new Memory(opened.saved, "nodes", "one") };
 }
 
-/** Opens a search's guide and table. @param earlier the trials that an earlier search has made */
+/**
+ * Returns the object that chooses a search's next trials.
+ * @param earlier the trials that an earlier search has made
+ */
 function guideAfter(
   options: GuideOptions & { saved: string },
   earlier: readonly Trial[] = [],
@@ -95,7 +98,7 @@ test("without coverage guidance, and in a shard, every trial is generated from s
   }
 });
 
-test("a search first reruns the corpus trials that have the wanted coverage signals, unchanged", async (t) => {
+test("a search first reruns, unchanged, the stored trials that reached the wanted coverage", async (t) => {
   const next = guideAfter(await optionsFor(t), [1, 2, 4].map(outcomeOf));
   assert.equal(next.beginWith(["signal 2", "unknown"]), 1);
   const [one, two] = await jobsOf(next, 1);
@@ -103,7 +106,7 @@ test("a search first reruns the corpus trials that have the wanted coverage sign
   assert.equal(two?.type, "draw");
 });
 
-test("a search leaves out corpus trials that had other settings, or that need the fast clock", async (t) => {
+test("a search doesn't reuse stored trials that had other settings, or that need the fast clock", async (t) => {
   const options = await optionsFor(t);
   const fast = { ...options, space: { ...options.space, isOnFastClock: true } };
   const long = outcomeOf(2);
@@ -132,7 +135,7 @@ test("a search doesn't drop a workload from its first trials, even if trials wit
   assert.deepEqual(await avoidedAfter(9, 10, 11, 12), ["workload transactions"]);
 });
 
-test("one in 20 trials is a minimal scenario with real proofs, even if earlier searches have tried every theme", async (t) => {
+test("one in 20 trials of a search is a minimal scenario with real zero-knowledge proofs, even if earlier searches have tried every theme", async (t) => {
   const options = await optionsFor(t);
   options.memory.addTrial([restarts.name], false);
   const guide = guideAfter({

@@ -1,4 +1,4 @@
-/** Tests which proofs the commands of a search with dev proofs ask for. */
+/** Tests whether the commands that a search prints for reproducing a failure ask for real proofs or for dev proofs. */
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Tests a finding's file and rates with runs that don't repeat exactly, as on real nodes. */
+/** Tests the saved scenario and the failure rates of a finding if runs aren't deterministic, as on real nodes. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -57,7 +57,7 @@ test("when shrinking reverts to an earlier scenario, it also restores that scena
   assert.deepEqual([file.written?.document.durationMs, file.evidence.failure.summary], [240_000, "in 240000 ms"]);
 });
 
-test("the fully shrunk scenario runs to its end once, and its other runs stop at the failure", async (t) => {
+test("the fully shrunk scenario runs to its end once, and its further runs stop as soon as the failure appears", async (t) => {
   const ends: boolean[] = [];
   const { end, rate, rateOverSeeds } = await shrunk(t, (_, job) => {
     if (job.type === "file") ends.push(job.endsAt !== undefined);
@@ -101,7 +101,7 @@ test("shrinking prefers a scenario that fails with any seed to a scenario that f
   assert.ok(Number(to.durationMs) < 60_000);
 });
 
-test("a finding doesn't blame dev proofs if the real prover couldn't keep up with its scenario", async (t) => {
+test("a finding isn't blamed on dev proofs if its rerun with real proofs passed only with an overloaded prover", async (t) => {
   const { session, saved, ...opened } = await openSearch(t, written, false, "dev");
   const setting = { ...opened.setting, isSimulated: () => false };
   const outcomeWith = async (hadSlowProver: boolean) => {

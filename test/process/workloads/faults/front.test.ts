@@ -7,7 +7,7 @@ import { Relay } from "../../../../lib/host/relay/relay.ts";
 
 const host = "127.0.0.1";
 
-test("a cut blocks packets to a node's shared relay port only from the other side, and replies reach their senders", async (t) => {
+test("at a relay port that all senders share, cutting one link blocks only that sender's packets, and replies reach the right sender", async (t) => {
   const sockets = [createSocket("udp4"), createSocket("udp4"), createSocket("udp4")] as const;
   const [a, b, c] = sockets;
   const relay = new Relay();
@@ -15,7 +15,7 @@ test("a cut blocks packets to a node's shared relay port only from the other sid
   await Promise.all(sockets.map((socket) => once(socket.bind(0, host), "listening")));
   const nodes = sockets.map((socket, i) => {
     const front = { target: { host, port: socket.address().port }, at: { host, port: 0 } };
-    // The nodes aren't neighbours. That doesn't matter to a front, the relay port that all senders share.
+    // The nodes needn't be neighbours, because they send to a node's `front`, the relay port that all senders share.
     return { name: "abc".charAt(i), source: { host, port: 1 + i }, ends: {}, front };
   });
   const { port } = must((await relay.open({ seed: "front", nodes }))[0]?.front, "the front of a").at;

@@ -37,7 +37,7 @@ export async function startNetwork(validators: number, late?: string): Promise<F
   const guardian = await startBuiltGuardian(runId, folder);
   const deployer = createLocalDeployer({ openTransport: (node) => createUndiciTransport(node, systemClock) });
   const written = scenario("faults")
-    // This lets the nodes converge again, even if a slow machine keeps them partitioned for a long time.
+    // A large k lets the nodes converge again, even if a slow machine keeps them partitioned for a long time.
     .topologyWith((t) => t.networkFull().validators(validators).securityParam(1_000))
     .wallets(20)
     .withRunDuration("60s");

@@ -29,8 +29,9 @@ after(() => lab.dispose());
 const runOf = ({ runId }: Runner) => listRuns().find((run) => run.runId === runId);
 
 /**
- * Returns the nodes' names and pids in order. The pids change with every start. The nodes' children are omitted, since
- * they start later. So is a new guardian or deputy, which looks like a node without a name during its `exec`.
+ * Returns the nodes' names and pids in order. The pids change with every start. Omits the nodes' children, since they
+ * start later. Also omits a new guardian or its backup process, which looks like a node without a name during its
+ * `exec`.
  */
 function nodesOf({ runId }: Runner): string[] {
   const nodes = processesOf(runId).filter(({ role, node }) => role === "node" && node !== undefined);

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import test from "node:test";
 
 test("without the QUIC add-on, a plan is refused only if it has a test peer for logos nodes", async () => {
-  // The package's name has the CPU's type, so no package is installed for this one.
+  // The name of the add-on's package includes the CPU architecture, so an unknown architecture makes the add-on
+  // unavailable.
   const { arch } = process;
   Object.defineProperty(process, "arch", { value: "unknown" });
   await import("../../../../../lib/nodes/logos/peer/addon.ts");
