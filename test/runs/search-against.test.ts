@@ -14,7 +14,7 @@ export default scenario("a").topologyWith((t) => t.validators(1).slotDuration("1
   .withWorkload({ name: "compiler", start: async () => appendFileSync("old", "#") })
   .withRunDuration("1s").exploreWith({ nodes: 1, faultCount: 0 }).build();`;
   writeFileSync(join(cwd, "a.scenario.ts"), source);
-  // The second shard tests no upgrade. It makes one trial, which the old build then repeats.
+  // The second shard tests no upgrade. It runs one trial, which is then repeated on the old build.
   const shard = ["--trials", "2", "--shard", "2/2"];
   const flags = ["--node-bin", "./mine", "--against", "./old", ...shard, "--jobs", "1", "--shrink-budget", "0s"];
   const { code, stdout, stderr } = await nomosRun(t, ["explore", "a.scenario.ts", ...flags, "--json"], { cwd });

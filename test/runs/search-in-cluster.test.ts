@@ -26,7 +26,7 @@ test("--in-cluster refuses a search that depends on the local machine, before it
   assert.deepEqual(readdirSync(cwd), []);
 });
 
-test("a search whose workers run real nodes themselves needs no node on this machine", async (t) => {
+test("explore --in-cluster needs no node program on this machine if the workers' image has the real node", async (t) => {
   const cwd = scratch(t);
   const env = { KUBECONFIG: join(cwd, "none"), NOMOS_RUN_IMAGE: "registry.example/searcher:1" };
   const { stderr } = await nomosRun(t, ["explore", "--in-cluster", "--node-kind", "logos"], { cwd, env });

@@ -12,7 +12,7 @@ const HEALTHY = `import { scenario } from "nomos-run";
 export default scenario("calm").topologyWith((t) => t.validators(3))${SMALL}.build();`;
 const QUICK = ["--seed", "1", "--jobs", "1", "--shrink-budget", "0s"];
 
-test("after a search, report latest opens the search's HTML report, and other commands take latest as its failed run", async (t) => {
+test("after a search, latest means the search's HTML report for the report command, and the search's failed run for other commands", async (t) => {
   const cwd = scratch(t);
   const say = (...words: string[]) => nomosRun(t, words, { cwd });
   writeFileSync(join(cwd, "calm.scenario.ts"), HEALTHY);
@@ -79,7 +79,7 @@ test("summary merges the HTML reports of copied shards, and a terminal shows a s
   assert.match(readFileSync(join(cwd, "copied/search.html"), "utf8"), /<title>failed: .*shard 2\/2 left no result/s);
 });
 
-test("a trial that shows only a bug marked .fail has the same outcome in the search page's header and chart", async (t) => {
+test("a trial whose only bug is an expected failure (.fail) counts as passed in both the header and the chart of the search's report", async (t) => {
   const cwd = scratch(t);
   const check = '.withExpectation({ name: "never", judge: () => ({ outcome: "failed", summary: "no" }) })';
   const source = `import { scenario } from "nomos-run";

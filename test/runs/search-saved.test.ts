@@ -9,7 +9,7 @@ import { nomosRun, scratch } from "../support/program.ts";
 
 const IMPORT = 'import { scenario, task } from "nomos-run";';
 const SAVED = "a.failures/bug.scenario.ts";
-/** The empty task makes the search skip its first check of the build. */
+/** The scenario's empty setup task makes the search skip its initial check of the node build. */
 const planWith = (calls = "", pace = '.slotDuration("250ms").securityParam(4)') => `scenario("a")
   .topologyWith((t) => t.validators(1)${pace}).withRunDuration("2s").exploreWith({ nodes: 1, faultCount: 0 })
   .setup(task("nothing", { description: "does nothing", run: async () => {} }))${calls}.build()`;
@@ -35,7 +35,9 @@ function withFinding(t: TestContext, flags: string, plan: string, searched = pla
 
 const skip = !builtFile(`clock-keeper-linux-${process.arch}`) && "needs Linux and a C compiler";
 
-test("a real-time finding still fails a search if only the fast clock hides the bug", { skip }, async (t) => {
+test("a search on the fast clock still fails for a saved finding whose bug appears only in real time", {
+  skip,
+}, async (t) => {
   const search = (flags: string) =>
     withFinding(t, flags, planWith(failsIf("!plan.clock"))).explore("--backend", "local", "--clock", "fast");
   const [real, fast] = await Promise.all([search(""), search("--clock fast")]);

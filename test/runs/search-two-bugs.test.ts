@@ -23,7 +23,7 @@ test("a search reports a second bug that appeared only while it shrank the first
   assert.match(stdout, /1 finding.*shrinking +also met own: alone\n/s);
 });
 
-test("shrink chooses between two bugs of one check by the names that a search gives them", async (t) => {
+test("shrink --expectation selects one of two bugs of the same check by the name that a search would give it", async (t) => {
   const options = { cwd: scratch(t), env: { KINDS: "alpha beta" } };
   writeFileSync(join(options.cwd, "two.scenario.ts"), SOURCE);
   await nomosRun(t, ["run", "two.scenario.ts", "--backend", "sim", "--seed", "1"], options);

@@ -72,7 +72,7 @@ describe("steps that start processes", { concurrency: 2 }, () => {
       assert.equal(code, 0, stdout + stderr);
     }));
 
-  it("logos nodes get the download peers that steps chose, and a partition is verified only on the chosen links", (t) =>
+  it("logos nodes download the chain from the peers that the steps chose, and a partition is verified only on the links that the steps created", (t) =>
     undisturbed(t, async (cwd) => {
       const { code, stdout, stderr } = await run(t, cwd, BEHIND_RELAYS, "--node-bin", LOGOS_NODE);
       assert.equal(code, 0, stdout + stderr);

@@ -96,15 +96,19 @@ test("old and new blobs are read back from the holders that survive each fault",
   assert.ok(Math.min(...ages) < 20_000 && Math.max(...ages) > 50_000, "old blobs and new ones");
 });
 
-test("blobs that wait for the only executor to return don't count against the generator", SLOW, async () => {
-  const written = scenario("no-executor")
-    .topologyWith((t) => t.networkFull().validators(3).executors(1))
-    .daWith((da) => da.blobRate(0.5))
-    .enableNodeControl()
-    .chaosWith((chaos) => chaos.kill({ at: "10s", for: "12s", targets: "executor-0" }))
-    .withRunDuration("60s");
-  const { report } = await simulate(written.build(), { seed: "no-executor" });
-  const { outcome, summary, figures } = report.expectations.find(({ kind }) => kind === "data-availability")!;
-  assert.equal(outcome, "passed", summary);
-  assert.ok(Number(figures["inclusionMaxMs"]) > 6_000, JSON.stringify(figures));
-});
+test(
+  "blobs that are delayed because the only executor is down don't count as missed by the load generator",
+  SLOW,
+  async () => {
+    const written = scenario("no-executor")
+      .topologyWith((t) => t.networkFull().validators(3).executors(1))
+      .daWith((da) => da.blobRate(0.5))
+      .enableNodeControl()
+      .chaosWith((chaos) => chaos.kill({ at: "10s", for: "12s", targets: "executor-0" }))
+      .withRunDuration("60s");
+    const { report } = await simulate(written.build(), { seed: "no-executor" });
+    const { outcome, summary, figures } = report.expectations.find(({ kind }) => kind === "data-availability")!;
+    assert.equal(outcome, "passed", summary);
+    assert.ok(Number(figures["inclusionMaxMs"]) > 6_000, JSON.stringify(figures));
+  },
+);

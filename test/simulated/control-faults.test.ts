@@ -77,7 +77,7 @@ for (const [kind, [begin, end, line]] of Object.entries(CALLS)) {
   });
 }
 
-test("a link cut through the control API excuses only its own node's stale state, and only during the cut", async () => {
+test("cutting a node's links through the control API excuses stale state only on that node, and only during the cut", async () => {
   const ran = await run(network().withWorkload(calling(linksOfB({ loss: 1 }), release)));
   const timeline = new Timeline(ran);
   const from = faultsIn(ran)[0]?.intended ?? 0;
@@ -88,7 +88,7 @@ test("a link cut through the control API excuses only its own node's stale state
   assert.ok(!mayFailRequests(timeline, after(3_000), B));
 });
 
-test("a wipe by a control call excuses the final blocks that the node has lost", async () => {
+test("a node that was wiped through the control API isn't blamed for losing its final blocks", async () => {
   const wiping = own(async ({ clock, cluster: { control }, signal }) => {
     await clock.sleep(40_000, signal);
     for (const call of ["stop", "wipe", "start"] as const) await control[call](B);
@@ -270,7 +270,7 @@ const SPLITS = {
 };
 
 for (const [who, splitting] of Object.entries(SPLITS)) {
-  test(`agreement blames no node if ${who} keeps nodes apart until the chain splits`, SLOW, async () => {
+  test(`the agreement check blames no node if ${who} keeps nodes apart until the chain splits`, SLOW, async () => {
     const { report } = await run(splitting().withRunDuration("100s"));
     const { outcome, summary } = report.expectations.find(({ kind }) => kind === "agreement") ?? assert.fail();
     assert.match(`${outcome}: ${summary}`, /^inconclusive: your (partition|stop of validator-0).* outlasted finality/);

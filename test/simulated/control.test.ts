@@ -75,7 +75,7 @@ test("a time skip is refused if it would finalise blocks that conflict with a st
   assertPassed(run);
 });
 
-test("during a partition, skipping time until a payment is final ignores cut-off nodes, and waiting for it names them", async () => {
+test("during a partition, the control API's skip to a payment's finality ignores cut-off nodes, but its wait is refused and names them", async () => {
   const run = await simulateControl({ nodes: 5 }, async ({ call, errorOf }) => {
     await call("partition", { targets: "validator-4" });
     const { transaction } = await call("pay", PAYMENT);
@@ -126,7 +126,7 @@ test("a scenario that expects divergence may skip time until the sides of its pa
   assert.match(report.why, /^agreement: your partition outlasted/);
 });
 
-test("the control API's heal neither blames nodes that a stopped hub keeps apart, nor says that they have recovered", async () => {
+test("after a heal through the control API, nodes that a stopped hub still keeps apart are neither blamed nor reported as recovered", async () => {
   const run = await simulateControl({ layout: "star", k: 40 }, async ({ call }) => {
     await call("partition", { targets: "validator-2" });
     await call("stop", "validator-0");
@@ -139,7 +139,7 @@ test("the control API's heal neither blames nodes that a stopped hub keeps apart
   );
 });
 
-test("the control API's heal judges the recovery from each of the faults that it ends together", async () => {
+test("a heal through the control API that ends several faults judges the recovery from each of them", async () => {
   const run = await simulateControl({ k: 40, nodes: 4 }, async ({ call }) => {
     await call("delay", { targets: "validator-0", delay: "20ms" });
     await call("partition", { targets: "validator-1" });
@@ -153,7 +153,7 @@ test("the control API's heal judges the recovery from each of the faults that it
   );
 });
 
-test("the control API's mine produces the next blocks on every node, even with little stake online", async () => {
+test("the control API's call mine produces the next blocks on every node, even with little stake online", async () => {
   const run = await simulateControl({ nodes: 4 }, async ({ call }) => {
     const before = Math.max(...heightsIn(await call("mine")));
     assert.deepEqual(heightsIn(await call("mine", { blocks: 5 })), Array(4).fill(before + 5));
@@ -163,7 +163,7 @@ test("the control API's mine produces the next blocks on every node, even with l
   assertPassed(run);
 });
 
-test("a wait in the control API skips time only while the passing of time is enough to end it", async () => {
+test("a wait in the control API fast-forwards the clock only if the mere passing of time can end the wait", async () => {
   const run = await simulateControl({}, async ({ call, errorOf, isSkipping, steps }) => {
     const skipsDuring = async (waiting: Promise<unknown>) => {
       await steps.sleep("20ms");
@@ -183,7 +183,7 @@ test("a wait in the control API skips time only while the passing of time is eno
 });
 
 for (const layout of ["full", "star"] as const) {
-  test(`the control API's reorg reverts a reversible payment in a ${layout} network`, async () => {
+  test(`the control API's call reorg reverts a reversible payment in a ${layout} network`, async () => {
     const run = await simulateControl({ layout }, async (client) => {
       const { call } = client;
       for (const [via, index] of [

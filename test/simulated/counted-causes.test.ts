@@ -248,7 +248,7 @@ test("no node is blamed for refusals while the runner can't reach the cluster", 
 });
 
 test(
-  "a failure's explanation dates a fork at its start, and puts the first unusual warning before the most frequent",
+  "a failure's explanation gives the time at which a fork began, and lists the first unusual log warning before the most frequent one",
   SLOW,
   async (t) => {
     const builder = fiveWith(1, { misbehave: { kind: "ban-peers-after-pause" } })

@@ -151,7 +151,7 @@ test("a fault is blamed only for the empty slots in which its nodes were down", 
     .expect("transaction-inclusion", { max: "8s" })
     .withRunDuration("90s");
   const { plan, report, events } = await simulate(written.build(), { seed: "night-4" });
-  // One slot less would have kept two of them within the limit, but not the slowest.
+  // One empty slot fewer would have kept two of the three late transactions within the limit, but not the slowest.
   assert.equal(
     report.expectations.find(({ outcome }) => outcome === "failed")?.findings[0],
     "3 transactions took longer than 8s: 2 while validator-1 and validator-4 were down (kill, chaos 3), 1 because the lottery left slots empty",

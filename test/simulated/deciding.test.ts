@@ -92,7 +92,7 @@ test("a run ends soon after a node has died, and leaves the checks that it cut s
 });
 
 test(
-  "a run ends soon after final blocks conflict, and CPU starvation that could cause this excuses it",
+  "a run ends soon after nodes finalise conflicting blocks, and is inconclusive if CPU starvation could have caused the conflict",
   SLOW,
   async () => {
     const written = scenario("split")

@@ -34,8 +34,8 @@ interface Row {
   readonly fails: Shown | string;
   readonly inconclusive: Shown | string;
   /**
-   * A stricter limit for the run that passes, as `recheck --set expectations.<name>.<option>=<value>` sets it, and the
-   * new outcome.
+   * A stricter limit to apply to the passing run, in the form of `recheck --set expectations.<name>.<option>=<value>`,
+   * and the outcome that it must give.
    */
   readonly tighter: { readonly set: string; readonly value: string; readonly to: Outcome } | "it has no limit";
 }
@@ -238,7 +238,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     passes: { run: runs.measured, says: /(validator-\d) used [\d.]+ MiB resident/ },
     fails: {
       run: runs.measured,
-      // Just below the memory of the larger node.
+      // A limit just below the memory use of the larger node.
       options: ({ events }) => ({
         maxResidentMiB: mostResidentMiB(events) - 0.01,
         maxCpuPercent: null,
@@ -299,7 +299,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
 };
 
-/** The check judges only the window, and a node can grow after it. */
+/** The check judges memory only within the judged window, and a node's memory can still grow after it. */
 function mostResidentMiB(events: Recorded["events"]): number {
   const [opened, closed] = ["window.opened", "window.closed"].map((end) =>
     events.findIndex(({ type }) => type === end),
@@ -321,7 +321,7 @@ async function judgement(kind: string, { run, options }: Shown): Promise<{ recor
     options: { ...planned?.options, ...changed } as Recorded["plan"]["expectations"][number]["options"],
     custom: false,
   };
-  // Only thresholds look at other judgements.
+  // Only the thresholds check looks at the results of other checks.
   const others = kind === "thresholds" ? recorded.plan.expectations.filter(({ name }) => name !== kind) : [];
   const plan = { ...recorded.plan, expectations: [...others, component] };
   const expectations = makeExpectations(plan, registry, { workloads: new Map(), expectations: new Map() });
@@ -390,7 +390,7 @@ for (const [kind, { passes, fails, inconclusive, tighter }] of Object.entries(RO
       assert.ok(["failed", "inconclusive"].includes(checked.verdict));
     });
   }
-  test(`thresholds can limit all numeric figures of ${kind}`, SLOW, async () => {
+  test(`thresholds can limit every numeric metric of the check ${kind}`, SLOW, async () => {
     const { recorded, judged } = await judgement(kind, passes);
     const component = recorded.plan.expectations.find((one) => one.kind === kind);
     if (!component || kind === "thresholds") return;

@@ -247,19 +247,23 @@ test("a rolling restart restarts one node at a time", async () => {
   assert.deepEqual(open, [1, -1, 1, -1, 1, -1, 1, -1]);
 });
 
-test("probes confirm each of many short, slight packet-loss faults, although few probes get lost", SLOW, async () => {
-  const count = 80;
-  const losses = (chaos: ChaosBuilder) =>
-    Array.from({ length: count }).reduce<ChaosBuilder>(
-      (more, _, i) => more.loss({ at: `${6 + 4 * i}s`, for: "2s", loss: 0.05 }),
-      chaos,
+test(
+  "link probes confirm that each of many short faults with slight packet loss took effect, although few probes get lost",
+  SLOW,
+  async () => {
+    const count = 80;
+    const losses = (chaos: ChaosBuilder) =>
+      Array.from({ length: count }).reduce<ChaosBuilder>(
+        (more, _, i) => more.loss({ at: `${6 + 4 * i}s`, for: "2s", loss: 0.05 }),
+        chaos,
+      );
+    const run = await runVirtually(written(losses, 4 * count + 30), { seed: "slight", memo });
+    const seen = run.events.flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
+    assert.equal(seen.length, count, run.why);
+    // Each fault must be confirmed by lost probes, because only a simulation could count dropped messages instead.
+    assert.deepEqual(
+      seen.filter((one) => !one.endsWith("probes were lost")),
+      [],
     );
-  const run = await runVirtually(written(losses, 4 * count + 30), { seed: "slight", memo });
-  const seen = run.events.flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
-  assert.equal(seen.length, count, run.why);
-  // Only a simulation can fall back on its own count of dropped messages.
-  assert.deepEqual(
-    seen.filter((one) => !one.endsWith("probes were lost")),
-    [],
-  );
-});
+  },
+);

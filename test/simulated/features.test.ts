@@ -91,7 +91,7 @@ test(
 );
 
 test(
-  "a Gherkin wallet check waits past its deadline while no tip has a majority, and then checks once more",
+  "a Gherkin check of a wallet's balance waits past its deadline while no majority of nodes shares a tip, and then checks once more",
   SLOW,
   async () => {
     const phrases: Phrases = {
@@ -143,7 +143,7 @@ test("a Gherkin check of all nodes includes a node that is down, unless a step s
   assert.deepEqual([failure.title, failure.nodes], [`And ${check}`, ["validator-1"]]);
 });
 
-test("a Gherkin check that a transaction stays out of the mempools counts blocks on the node with the lowest height", async () => {
+test('the Gherkin step "remains not pending … for 2 blocks" counts those blocks on the node with the lowest height', async () => {
   const slowPeer = {
     "B has almost no stake": { plan: (scenario: ScenarioBuilder) => scenario.topology().stake(1, 1) },
   };

@@ -42,7 +42,7 @@ for (const [form, drawn] of Object.entries({ smallest: smallestSpace(space, calm
   });
 }
 
-test("an invalid-blocks trial is undecided if its time runs out before its last case", async () => {
+test('a trial of the search theme "invalid-blocks" is undecided if its time runs out before the last invalid block is tested', async () => {
   const run = await simulate({ ...written, document: { ...first, durationMs: 20_000 } }, { seed: "1" });
   assert.ok(coverageIn(run).undecided.includes("test-peer"));
 });
@@ -69,7 +69,7 @@ test("if the test peer can't read the nodes' blocks, the trial is inconclusive a
   assert.deepEqual([leftOutAfter(testing, lacking, lacking), leftOutAfter(lacking, lacking, testing)], [[], []]);
 });
 
-test("an invalid-blocks trial reaches its last case even if the node's log messages are all unknown", async () => {
+test('a trial of the search theme "invalid-blocks" tests its last invalid block even if the node\'s log messages are all unknown', async () => {
   const chain = must(referenceKind.chain, "a chain");
   const peer = (plan: Plan) => {
     const rules = must(chain.peer?.(plan), "the peer's rules");

@@ -33,11 +33,15 @@ test(
   },
 );
 
-test("a node that stalls shortly before the end is watched until it fails", SLOW, async () => {
-  const run = await withCulprit(fiveNodes(), stall(55), "late");
-  assert.ok(run.report.stages.every(({ outcome }) => outcome === "done"));
-  assert.deepEqual(caughtBy(run), ["keep-up"]);
-});
+test(
+  "a run is extended until the keep-up check can fail a node that stalled shortly before the end",
+  SLOW,
+  async () => {
+    const run = await withCulprit(fiveNodes(), stall(55), "late");
+    assert.ok(run.report.stages.every(({ outcome }) => outcome === "done"));
+    assert.deepEqual(caughtBy(run), ["keep-up"]);
+  },
+);
 
 test("a run fails and names the node if a node stops answering", SLOW, async () => {
   assert.deepEqual(caughtBy(await withFrozen(fiveNodes(), 44_000, "hang")), ["no-unexpected-exit", "keep-up"]);

@@ -52,7 +52,7 @@ for (const [earlier, failed] of [
   [report("out of turn"), ["log-errors"]],
   [report("disk full"), ["log-errors"]],
 ] as const) {
-  test(`an allowed exit excuses only its own panic: ${earlier.split("\n")[1] ?? "nothing"} before it`, async (t) => {
+  test(`an exit that the run allows excuses only the panic that caused it, with ${earlier.split("\n")[1] ?? "nothing"} logged earlier`, async (t) => {
     const { folder, write } = logOf(t);
     const written = pair().steps(({ sleep }) => sleep("22s"));
     const run = await simulate(written.build(), {
@@ -97,7 +97,7 @@ test("a node's API routes are checked before a step stops it", async () => {
   assert.match(run.report.why, /^chain-rules: validator-5 listed /);
 });
 
-test("a run of steps goes on until it is decided whether a node has stopped leading", async () => {
+test("a run with steps is extended until the leadership check can decide whether a node has stopped making blocks", async () => {
   const written = pair()
     .topologyWith((t) => t.nodeConfigPatch(1, { misbehave: { kind: "stop-leading" } }))
     .steps(({ nodes, expect }) => expect(nodes).toReachHeight(9));

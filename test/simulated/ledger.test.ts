@@ -61,7 +61,7 @@ test("a step that waits for a balance reads the balance from the node", async ()
   assert.match(seen, /reports a balance of 91 at block \w+, but its chain gives 90/);
 });
 
-test("the ledger check compares every node of a healthy run with faults, and records one event", async () => {
+test("in a healthy run with faults, the ledger check compares every node with its model, and records the result as one event", async () => {
   const written = scenario("ledger")
     .topologyWith((t) => t.validators(4).networkFull())
     .wallets(20)

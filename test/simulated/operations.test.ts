@@ -28,7 +28,7 @@ const broken = (misbehave: Json) =>
   );
 
 test(
-  "healthy nodes pass all valid and flawed operations across a partition, and none starts in an idle period",
+  "healthy nodes handle all valid and invalid operations correctly across a partition, and no operation starts during a planned idle period",
   SLOW,
   async () => {
     const plan = scenario("operations")
@@ -179,7 +179,7 @@ test("a node's exit is blamed on the request that got no answer, unless a fault 
   assert.deepEqual([excused.outcome, excused.figures["excused"]], ["passed", 1]);
 });
 
-test("a node exit that the run allowed for a request is attributed to that request, even after a valid response", async () => {
+test("a node's exit that the run expected from an odd request is attributed to that request, even if the node first responded normally", async () => {
   const written = scenario("late-exit")
     .topologyWith((t) => t.validators(1))
     .oddRequestsWith((requests) => requests);

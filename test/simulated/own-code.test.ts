@@ -175,7 +175,7 @@ test("a threshold is undecided if the observer of its metric has stopped early",
   assert.deepEqual([judged?.outcome, judged?.summary], ["inconclusive", "max(e.v) <= 5: e stopped observing early"]);
 });
 
-test("a broken threshold shows enough digits, and only the samples beyond its limit", async () => {
+test("the report of a violated threshold shows enough digits, and lists only the samples beyond the limit", async () => {
   const judged = await limited("min(e.v) >= 1", [1, 0.9996, 1]);
   assert.match(judged?.findings.join("\n") ?? "", /it was 0\.9996\n.*the worst were 0\.9996 at [\d.]+m?s$/);
 });

@@ -65,7 +65,7 @@ test("the promptness check names a node that skips slots it won, unless a more s
   assert.equal(notJudged, true);
 });
 
-test("a node is named if it shows its own new block before it is online, or miscounts its peers", async () => {
+test("the promptness check names a node that makes a block before it is online, or that miscounts its peers", async () => {
   const { plan, events } = await run(network().withRunDuration("30s"));
   assert.equal(found({ plan, events }), undefined);
   const isOnline = (event: RunEvent) => event.type === "node.online" && event.node === "validator-2";
@@ -84,7 +84,7 @@ test("a node is named if it shows its own new block before it is online, or misc
   assert.equal(found({ plan, events: joined("validator-1") }), undefined, "a node counts the test peer too");
 });
 
-test("a neighbour that reconnects may lack a transaction only if a burst can have filled its mempool", async () => {
+test("after it reconnects, a node may lack its neighbour's pending transaction only if a burst of traffic can have filled its mempool", async () => {
   const cut = network()
     .enableNodeControl()
     .chaosWith((chaos) => chaos.partition({ at: "5s", for: "6s", targets: "validator-1" }));

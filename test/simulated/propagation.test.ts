@@ -20,7 +20,7 @@ async function judged(written: ScenarioBuilder, kind: string) {
 
 for (const f of variants({ usual: [0.9], thorough: [0.5] })) {
   test(
-    `with first-seen ties and f ${f}, healthy nodes lose blocks but pass propagation and fair-share`,
+    `if nodes prefer the first block seen and f is ${f}, healthy nodes lose blocks but pass the propagation and fair-share checks`,
     SLOW,
     async () => {
       const { verdict, why, figures } = await judged(network(f).expectFairShare().withRunDuration("8m"), "propagation");

@@ -79,7 +79,7 @@ export const leaderless = simulated("leaderless", misbehave(2, { kind: "stop-lea
 /** validator-2 finalises each block too soon. */
 export const hasty = simulated("hasty", misbehave(2, { kind: "misplace-final-block", by: -1 }));
 
-/** Steps that wait for this many peers, of which there is one. */
+/** A run whose steps wait for a node to have this many peers, although it has only one. */
 const awaitingPeers = (count: number) =>
   simulated("stepped", (written) =>
     written.topologyWith((t) => t.validators(2)).steps(({ nodes: [a], expect }) => expect(a).toHavePeers(count)),
@@ -97,7 +97,10 @@ export const benched = simulated("benched", (written) =>
     .withRunDuration("20s"),
 );
 
-/** The quiet network, with one node's samples replaced by Prometheus results: 5 from 10 s to 20 s, otherwise 1. */
+/**
+ * The run without traffic, with one node's metric samples replaced by Prometheus results: 5 from 10 s to 20 s,
+ * otherwise 1.
+ */
 export const queried = once(async () => {
   const { plan, events } = await quiet();
   const promql = {
@@ -182,7 +185,7 @@ export const stalledEarly = simulated("stalled-early", (written) =>
     .withRunDuration("30s"),
 );
 
-/** The last of five kills is too late to recover from. */
+/** A run with five kills, of which the last comes too late for the node to recover before the end. */
 export const someSkipped = simulated("some-skipped", (written) =>
   written
     .topologyWith((t) => t.networkFull().validators(4))
@@ -296,7 +299,7 @@ const varied = (written: ScenarioBuilder) =>
 /** Every kind of transaction, and odd requests, on healthy nodes. */
 export const operated = simulated("operated", (written) => varied(written).topologyWith((t) => t.validators(2)));
 
-/** The same on a node that lets a note be spent twice. */
+/** A run that sends double spends to a node that accepts them. */
 export const operatedTwice = simulated("operated-twice", (written) =>
   written
     .topologyWith((t) => t.validators(1).nodeConfigPatch(0, { misbehave: { kind: "accept-double-spends" } }))
@@ -310,7 +313,7 @@ const offering = (written: ScenarioBuilder) =>
 /** A healthy node gets a block with a false proof. */
 export const offered = simulated("offered", (written) => offering(written).topologyWith((t) => t.validators(2)));
 
-/** The same on a node that checks no proofs. */
+/** A node that checks no proofs gets a block with a false proof. */
 export const trusting = simulated("trusting", (written) =>
   offering(written).topologyWith((t) => t.validators(2).nodeConfigPatch(0, { misbehave: { kind: "trust-blocks" } })),
 );

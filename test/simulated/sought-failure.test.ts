@@ -12,21 +12,25 @@ const miscounting = scenario("miscounting")
   .withRunDuration("4m")
   .build();
 
-test("a shrinking run ends early once it shows the wanted failure, but not for another failure", SLOW, async () => {
-  const whole = await simulate(miscounting, { seed: "1", endsAt: { expectation: "ledger", finding: "another" } });
-  assert.ok(!whole.events.some(({ type }) => type === "window.cut"));
-  const [sought] = failuresOf(whole.report, whole).filter(({ expectation }) => expectation === "ledger");
-  assert.ok(sought);
+test(
+  "a run made for shrinking ends early once it shows the failure being shrunk, but not for another failure",
+  SLOW,
+  async () => {
+    const whole = await simulate(miscounting, { seed: "1", endsAt: { expectation: "ledger", finding: "another" } });
+    assert.ok(!whole.events.some(({ type }) => type === "window.cut"));
+    const [sought] = failuresOf(whole.report, whole).filter(({ expectation }) => expectation === "ledger");
+    assert.ok(sought);
 
-  const otherWay = await simulate(miscounting, { seed: "1", endsAt: { ...sought, way: "another" } });
-  assert.ok(!otherWay.events.some(({ type }) => type === "window.cut"));
+    const otherWay = await simulate(miscounting, { seed: "1", endsAt: { ...sought, way: "another" } });
+    assert.ok(!otherWay.events.some(({ type }) => type === "window.cut"));
 
-  const short = await simulate(miscounting, { seed: "1", endsAt: sought });
-  assert.ok(failuresOf(short.report, short).some(({ finding }) => finding === sought.finding));
-  assert.ok(Number(short.events.at(-1)?.t) < 120_000, `it took ${short.events.at(-1)?.t} ms`);
-});
+    const short = await simulate(miscounting, { seed: "1", endsAt: sought });
+    assert.ok(failuresOf(short.report, short).some(({ finding }) => finding === sought.finding));
+    assert.ok(Number(short.events.at(-1)?.t) < 120_000, `it took ${short.events.at(-1)?.t} ms`);
+  },
+);
 
-test("a shrinking run ends once a node has been behind for too long, and not sooner", async () => {
+test("a run made for shrinking ends once a node has been behind for too long, and not sooner", async () => {
   const stalling = scenario("stalling")
     .topologyWith((t) => t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "stall", fromSlot: 3 } }))
     .withRunDuration("4m")
@@ -36,7 +40,7 @@ test("a shrinking run ends once a node has been behind for too long, and not soo
   assert.ok(Number(run.events.at(-1)?.t) < 120_000, `it took ${run.events.at(-1)?.t} ms`);
 });
 
-test("a shrinking run doesn't end early at a delay, because the full run might still catch up and pass", async () => {
+test("a run made for shrinking doesn't end early because something is overdue, since the full run might still catch up and pass", async () => {
   const silent = scenario("silent")
     .topologyWith((t) =>
       t
@@ -52,7 +56,7 @@ test("a shrinking run doesn't end early at a delay, because the full run might s
   assert.ok(!run.events.some(({ type }) => type === "window.cut"));
 });
 
-test("a shrinking run ends once a node has logged the wanted error, and records the logs only once", async () => {
+test("a run made for shrinking ends once a node has logged the error being shrunk, and records the logs only once", async () => {
   const complaining = scenario("complaining")
     .topologyWith((t) =>
       t.validators(3).nodeConfigPatch(2, { misbehave: { kind: "keep-logging-errors", fromSlot: 3 } }),

@@ -41,7 +41,7 @@ async function runWith(way: Partial<Expectation>) {
 }
 
 for (const [name, way] of Object.entries(WAYS)) {
-  test(`a check whose ${name} can fail but can't pass, and neither can a threshold on it`, async () => {
+  test(`a check whose ${name} may still fail but never passes, and a threshold on its metrics doesn't pass either`, async () => {
     const { report, again } = await runWith(way);
     for (const { expectations } of [report, again()]) {
       const open = expectations.filter(({ outcome }) => outcome === "failed" || outcome === "inconclusive");
@@ -99,7 +99,7 @@ test("a check sees what its observer records while stopping, and aborting the ob
   assert.equal(of("last"), "passed");
 });
 
-test("a check can't pass with violations, and sometimes() doesn't treat a promise or an empty list as true", async () => {
+test("a check that reports violations can't pass, and sometimes() doesn't treat a promise or an empty list as true", async () => {
   const violations = [{ kind: "own", text: "bad", fields: {} }];
   const { of } = await outcomeOf((base) =>
     base
@@ -112,7 +112,7 @@ test("a check can't pass with violations, and sometimes() doesn't treat a promis
   assert.deepEqual(outcomes, ["inconclusive", "inconclusive", "inconclusive", "passed"]);
 });
 
-test("a check after a sleep that the steps don't await still counts, and a long sleep gets a warning", async () => {
+test("an assertion that runs after an unawaited sleep in the steps still counts, and a sleep that outlasts the run gets a warning", async () => {
   const late = (ms: number) =>
     outcomeOf((base) =>
       base.steps(async ({ ctx, expect }) => {

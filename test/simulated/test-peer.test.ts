@@ -136,7 +136,7 @@ for (const name of ["false-signature", "damaged-signature"] as const) {
   });
 }
 
-test("a test peer case counts as untested if the refused block competes with a final block", async () => {
+test("the test peer's invalid block counts as untested if it competes with a final block, which is reason enough to refuse it", async () => {
   const hasty = pair().topologyWith((t) => t.securityParam(1).stake(0, 1).activeSlotCoeff(0.9));
   const plan = trusting(hasty).testPeerWith((peer) => peer.send("false-leader-proof", { at: "10s" }));
   const [tried] = triedIn(await simulate(plan.withRunDuration("30s").build(), { seed: "final" }));
@@ -144,14 +144,14 @@ test("a test peer case counts as untested if the refused block competes with a f
   assert.match(tried.said, /final/);
 });
 
-test("a node that accepts false signatures fails even if the newest block's parent is final", async () => {
+test("the test peer catches a node that accepts false signatures, even if the newest block's parent is already final", async () => {
   const hasty = pair().topologyWith((t) => t.securityParam(2).stake(0, 1).activeSlotCoeff(0.5));
   const plan = trusting(hasty).testPeerWith((peer) => peer.send("false-signature", { at: "12s" }));
   const [tried] = triedIn(await simulate(plan.withRunDuration("30s").build(), { seed: "b" }));
   assert.equal(tried?.outcome, "invalid-block-taken");
 });
 
-test("the test peer doesn't take valid blocks from a node that shares its stake with another", async () => {
+test("the test peer doesn't use a node that shares its stake with another node as its source of valid blocks", async () => {
   const shared = (size: number) => scenario("peer").topologyWith((t) => t.validators(size).networkFull().sharedStake());
   await assert.rejects(
     async () => await simulate(offering(shared(2), "cut-off"), { seed: "shared" }),
@@ -178,7 +178,7 @@ test("in steps, the test peer takes its valid blocks from a running node", async
 });
 
 for (const name of ["false-leader-proof", "changed-body"] as const) {
-  test(`toRefuse fails on a node that takes ${name}`, async () => {
+  test(`the matcher toRefuse fails if the node accepts the invalid block ${name}`, async () => {
     const run = await simulateSteps(async ({ nodes: [a], testPeer, expect }) => {
       await expect(a).toRefuse(await (await testPeer({ to: a })).offer(name));
     }, trusting(pair()).allowTestPeer());
@@ -238,7 +238,7 @@ test("an invalid transaction doesn't count as rejected if the node accepts no go
   assert.equal(run.report.verdict, "inconclusive", run.report.why);
 });
 
-test("an invalid transaction doesn't count as rejected if the node ignores gossip after one payment", async () => {
+test("an invalid transaction doesn't count as rejected if the node has stopped receiving gossip after the first valid payment", async () => {
   let gossiped = 0;
   const run = await simulate(
     gossiping(pair()),
@@ -273,7 +273,8 @@ for (const time of ["2s", "15s"] as const) {
       await Promise.all([offer, sleep("1s").then(() => faults.partition({ targets: c, for: time }))]);
     }, trio().allowTestPeer().allowFaults("partition"));
     assertPassed(run);
-    // Each cut has four directed links, and the two share those between validator-1 and validator-2.
+    // The partition and the test peer's cut each block four directed links. Both include the two links between
+    // validator-1 and validator-2.
     const sizes = run.events.flatMap((event) => (event.type === "links.set" ? event.conditions.length : []));
     assert.deepEqual(sizes.slice(0, 4), [4, 6, 4, 0]);
   });

@@ -46,7 +46,7 @@ test("allowQuorumLoss allows neither a wipe of the majority nor a pause of all",
   }
 });
 
-test("an operation waits until its notes are final, or until its node has restarted", async () => {
+test("with the option age, an operation waits until its notes are final, or until its node has restarted", async () => {
   const written = three()
     .topologyWith((t) => t.securityParam(12))
     .operationsWith((ops) =>

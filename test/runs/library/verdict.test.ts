@@ -22,7 +22,7 @@ describe("the end of an await using scope", { concurrency: 2 }, () => {
     "read only the inventory": async (cluster) => (await cluster.close()).inventory,
   };
   for (const [what, body] of Object.entries(unread)) {
-    it(`leaving an await using scope throws a failed verdict if the test ${what}`, async (t) => {
+    it(`a cluster declared with await using throws its failed verdict at the end of the scope if the test ${what}`, async (t) => {
       let folder = "";
       const warnings: string[] = [];
       const onWarning = ({ message }: Error) => void warnings.push(message);
@@ -45,7 +45,7 @@ describe("the end of an await using scope", { concurrency: 2 }, () => {
     });
   }
 
-  it("leaving an await using scope throws nothing if the test has already read the failed verdict", async (t) => {
+  it("a cluster declared with await using throws nothing at the end of the scope if the test has already read the failed verdict", async (t) => {
     await using cluster = await deploy(judgedAs("failed"), { out: scratch(t), profile: "fast" });
     const namesFolder = ({ message }: Error) => message.endsWith(`Run folder: ${cluster.folder}`);
     await assert.rejects(cluster.waitForHeight(10_000, { within: "1ms" }), namesFolder);
@@ -53,7 +53,7 @@ describe("the end of an await using scope", { concurrency: 2 }, () => {
     assert.equal((await cluster.close()).verdict, "failed");
   });
 
-  it("leaving an await using scope throws nothing for an inconclusive run", async (t) => {
+  it("a cluster declared with await using throws nothing at the end of the scope if its run is inconclusive", async (t) => {
     const cluster = await deploy(judgedAs("inconclusive"), { out: scratch(t), profile: "fast" });
     await cluster[Symbol.asyncDispose]();
     assert.equal((await cluster.close()).verdict, "inconclusive");

@@ -7,7 +7,10 @@ import { writeStandIn } from "../../support/planted-builds.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
-/** One node makes all blocks. The empty task makes the search skip its slow first check of the build. */
+/**
+ * Returns a scenario in which one node makes all blocks. Its empty setup task makes the search skip its slow initial
+ * check of the node build.
+ */
 const scenarioWith = (calls = "") => `import { scenario, task } from "nomos-run";
 export default scenario("one")
   .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(6))
@@ -36,7 +39,7 @@ describe("explore --against", { concurrency: 2 }, () => {
     assert.match(stderr, /--against needs a new build.*--node-bin/s);
   });
 
-  it("explore --against reports a removed field, with the same result from a shard and from summary, and uses the project's accept list", async (t) => {
+  it("explore --against reports a removed response field, applies the project's accept list, and agrees with the summary of its shard", async (t) => {
     const { cwd, explore } = project(t, { STAND_IN_CHANGE: "field /network/info n_discovered_peers" });
     writeFileSync(join(cwd, "nomos.config.ts"), 'export default { accept: "rollback" };');
     // This shard has no trials.
@@ -67,7 +70,7 @@ describe("explore --against", { concurrency: 2 }, () => {
 
   it("the summary of a comparison passes even if a shard kept the failed run of a bug that both builds have", async (t) => {
     const { cwd, explore } = project(t);
-    // The check agreement would wait for k more blocks.
+    // Disable the agreement check, which would make the run wait for k more blocks.
     const calls = '.withRunDuration("3s").without("agreement").expectLog({ must: /no node logs this/ })';
     writeFileSync(join(cwd, "one.scenario.ts"), scenarioWith(calls));
     const shard = await explore(["--against", "./mine", "--shard", "1/1", "--jobs", "1"]);
@@ -76,7 +79,7 @@ describe("explore --against", { concurrency: 2 }, () => {
     assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
   });
 
-  it("explore --against writes a page and a scenario for a new bug that no finding describes", async (t) => {
+  it("explore --against writes a report and a scenario for a failed upgrade, although no trial has saved a finding for it", async (t) => {
     const { cwd, explore } = project(t, { STAND_IN_STATE_FORMAT: "1" });
     const flags = ["--against", "./old", "--to", "found", "--until-failure", "--json", ...STEADY_CLOCK];
     const { code, stdout, stderr } = await explore(flags);

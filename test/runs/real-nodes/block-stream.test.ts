@@ -41,8 +41,12 @@ describe("the stream of new blocks across a reorganisation", { concurrency: 2 },
     assert.ok(events.some((event) => event.type === "blocks.streamed" && event.block !== event.tip));
   });
 
-  it("a node that streams only its tips fails, because it never gives their parents", MAIN_PATH, async (t) => {
-    const { kinds, output } = await run(t, { STAND_IN_CHANGE: "streams-only-tips" });
-    assert.deepEqual(kinds, ["block-stream-gap"], output);
-  });
+  it(
+    "a node fails if its block stream has only its tips, because the stream then lacks the parents of a winning branch",
+    MAIN_PATH,
+    async (t) => {
+      const { kinds, output } = await run(t, { STAND_IN_CHANGE: "streams-only-tips" });
+      assert.deepEqual(kinds, ["block-stream-gap"], output);
+    },
+  );
 });

@@ -54,7 +54,7 @@ function project(t: TestContext, scenario = scenarioWith("")) {
   };
 }
 
-test("--proofs dev runs a verified test copy of the node, which the verdict, the snapshot and prune all recognise", {
+test("--proofs dev runs a verified test copy of the node, and the verdict, the snapshot and the prune command all know that it is a copy", {
   ...MAIN_PATH,
   skip,
 }, async (t) => {
@@ -115,7 +115,9 @@ test("a node made by the test-copy task is recognised as using dev proofs, and c
   assert.match((await run(["task", "test-copy", `from=${STAND_IN}`, "to=other"])).stderr, /is a script/);
 });
 
-test("a comparison refuses a test copy beside a build that can't have dev proofs", { skip }, async (t) => {
+test("a comparison is refused if one build is a test copy with dev proofs and the other build can't have dev proofs", {
+  skip,
+}, async (t) => {
   const { node, run } = project(t);
   await run(["task", "test-copy", `from=${node}`, "to=mine"]);
   for (const [own, old] of [

@@ -12,7 +12,7 @@ import { STEADY_CLOCK } from "./steady-clock.ts";
 
 describe("doctor --node-bin", { concurrency: 3 }, () => {
   it(
-    "a node with an occasionally slow wallet meets all assumptions, and the recording has no secret",
+    "doctor finds no differences in a node whose wallet is occasionally slow, and saves no secret in its recording",
     MAIN_PATH,
     async (t) => {
       const env = { STAND_IN_VERSION: "0.4.0-rc.2", STAND_IN_CHANGE: "late-wallet" };
@@ -38,7 +38,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     );
   });
 
-  it("doctor reports a header that the test peer doesn't know as the only difference", async (t) => {
+  it("if the test peer doesn't know a build's block header format, doctor reports that as the only difference", async (t) => {
     const { differing } = await doctor(t, { STAND_IN_VERSION: "0.3.6", STAND_IN_CHANGE: "header-order" });
     assert.deepEqual(
       differing.map(({ name, how }) => `${name}: ${how}`),

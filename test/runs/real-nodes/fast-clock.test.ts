@@ -14,7 +14,10 @@ import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start
 const FAST = ["run", "a.scenario.ts", "--clock", "fast"];
 const ONE_NODE = `.topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(4))
   .chainWith({ epoch: { stakeStabilization: 99, nonceBuffer: 99, nonceStabilization: 99 } })`;
-/** The empty task makes the search skip its first check of the build. Without agreement, no run awaits finality. */
+/**
+ * A scenario for quick searches. Its empty setup task makes the search skip its initial check of the node build.
+ * Without the agreement check, no run waits for finality.
+ */
 const SEARCHED = `${ONE_NODE}.withRunDuration("3s").without("agreement").exploreWith({ nodes: 1, faultCount: 0 })
   .setup(task("nothing", { description: "does nothing", run: async () => {} }))`;
 const EXPLORE = ["explore", "a.scenario.ts", "--seed", "1", "--trials", "1", "--jobs", "1", "--json"];
@@ -47,7 +50,8 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     assert.match(stdout, /PASSED +a, \w+ in \S+ on the fast clock/);
     const { endedAt, fastClockMs = 0 } = readReport(latestRun(cwd));
     assert.ok(Date.parse(endedAt) <= Date.now() && fastClockMs >= 180_000, stdout);
-    // A busy machine slows the clock, so the whole run may be slow. Only a jump makes a clock second pass faster.
+    // Look at the quickest second of the fast clock, because a busy machine may slow the run as a whole. Only a jump
+    // makes such a second shorter than a real one.
     const seconds = readEvents(latestRun(cwd)).flatMap((event) =>
       event.type === "observation" && event.by === "timer" ? Number(event.data["realMs"]) : [],
     );
@@ -105,12 +109,12 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     }
   });
 
-  it("a search goes on in real time if a script starts the node without the clock, and says so once", async (t) => {
+  it("a search continues in real time, and says so once, if a wrapper script starts the node without the fast clock", async (t) => {
     const cwd = project(t, SEARCHED);
     writeFileSync(join(cwd, "node"), `#!/bin/sh\nunset LD_PRELOAD\nexec "${LOGOS_NODE}" "$@"\n`, { mode: 0o755 });
     const { code, stdout, stderr } = await nomosRun(t, [...EXPLORE, "--node-bin", "./node"], { cwd });
     assert.equal(stderr.match(/without the clock's library; going on in real time/g)?.length, 1, stderr);
-    // A busy machine can leave a run in real time undecided.
+    // On a busy machine, a run in real time may be inconclusive.
     assert.ok(code === 0 || code === 2, stdout + stderr);
     assert.deepEqual([JSON.parse(stdout).clock, JSON.parse(stdout).trials], [undefined, 1]);
 
@@ -126,7 +130,7 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     const { stdout } = await nomosRun(t, ["bisect", "a.scenario.ts", "--node-bin", LOGOS_NODE, "--rate", "100%"], {
       cwd,
     });
-    // A busy machine can leave a run in real time undecided.
+    // On a busy machine, a run in real time may be inconclusive.
     assert.match(stdout, /^(GOOD|SKIP) .* passed(?! on the fast clock)/m);
   });
 

@@ -31,7 +31,7 @@ async function run(t: TestContext, source: string, env: Record<string, string>) 
 }
 
 describe("the leaders of real nodes", { concurrency: 2 }, () => {
-  it("each block's header and one log name the same leader, even across a restart, and a fault on leaders() hits a leader", async (t) => {
+  it("a block's header names the one node that logged proposing it, even across a restart, and a fault on leaders() hits such a node", async (t) => {
     const { events, summary } = await run(t, scenarioWith("20s"), {});
     const proposals = events.filter((event) => event.type === "block.proposed");
     const closed = events.find((event) => event.type === "window.closed");

@@ -46,7 +46,7 @@ describe("a node build that reads its configuration files differently", { concur
         /the declarations of the genesis as 0 providers, but the run expects 2 providers/,
       ],
     ],
-    // The next two tests use this build too.
+    // Only thorough runs try this build here, because the next two tests use it too.
     thorough: [["genesis-time", scenarioWith(ADVANCE), /reports the chain's start time as \S+, but the run expects /]],
   })) {
     it(`a build that misreads its files ends the run with an error before the workloads start: ${change}`, async (t) => {
@@ -105,7 +105,7 @@ describe("a node build that reads its configuration files differently", { concur
     });
   }
 
-  it("a restarted provider is configured with the declaration id that its build derives", async (t) => {
+  it("a restarted Blend provider is configured with the id that its own build derives for its service declaration", async (t) => {
     const steps = `.chainWith({ blend: {} }).expect("ledger").steps(async ({ nodes: [, b] }) => {
       console.log("listed", Object.keys(await b.get("/mantle/sdp/declarations")).join(" "));
       await b.restart();
@@ -151,8 +151,8 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     ["refuses-opcode 16", /refused the plainest one with 422: /],
     ["drops-opcode 16", /accepted the plainest one, but 16 blocks left it out/],
   ] as const) {
-    it(`a type of operation that the build doesn't accept is reported as untested, and so are its flaws: ${change}`, async (t) => {
-      // Only one operation in five is a payment, so the drive must have time for more than five.
+    it(`if a build doesn't accept a type of operation, that type and its invalid variants are reported as untested: ${change}`, async (t) => {
+      // Only one operation in five is a payment, so the run must be long enough for more than five operations.
       const kinds = 'kinds(["payment", "wrong"]).flaws(["zero-threshold"]).rate(3)';
       const { operations, output, report } = await run(t, { STAND_IN_CHANGE: change }, sending(kinds), STEADY_CLOCK);
       assert.deepEqual([report.verdict, operations?.figures["wrong"]], ["inconclusive", 0], output);
@@ -163,11 +163,13 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     });
   }
 
-  it("the chain rejects each flawed transaction and includes its valid counterpart, and a reward claim may find no reward due", async (t) => {
-    // A wallet can declare only once. Wallet 7 does so before the drive, and another wallet for the last flaw.
+  it("the chain rejects each invalid transaction and includes its valid counterpart, and a reward claim may come too early", async (t) => {
+    // A wallet can declare a service only once. Wallet 7 does so before the workloads start, and another wallet does so
+    // for the last invalid transaction.
     const walletOf = (flaw: Flaw, i: number) => (FLAW_KINDS[flaw].needs === "declarations" ? 1 + (i % 6) : i % 8);
     const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${walletOf(flaw, i)}, at: "1s" })`);
-    // The last declaration waits for all flaws, so it shows when the list is over.
+    // The last service declaration is sent after all invalid transactions, so its appearance shows that the list is
+    // done.
     const done = `.steps(async ({ nodes: [node], expect }) => {
       const declared = async () => Object.keys(await node.get("/mantle/sdp/declarations")).length;
       await expect(declared).toBeGreaterThan((await declared()) + 1, { within: "4m" });
@@ -181,7 +183,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.ok(events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
   });
 
-  it("a default service declaration locks a wallet's largest note, so a node that ignores locks is caught", async (t) => {
+  it("by default a service declaration locks the wallet's largest note, so the ledger check catches a node that spends locked notes", async (t) => {
     const list =
       'send("declaration", { wallet: 0, at: "1s" }).send("funded", { wallet: 0, at: "8s", age: "included" })';
     const source = scenarioWith(`.operationsWith((o) => o.${list}).withRunDuration("20s").seed("1")`);

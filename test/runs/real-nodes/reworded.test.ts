@@ -8,8 +8,8 @@ import { latestRun, nomosRun, readReport, scratch } from "../../support/program.
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
 /**
- * The scenario's requests trigger a known bug, whose status 500 the nodes also log as an error. The empty task makes
- * the search skip its slow first check of the build.
+ * The scenario's requests trigger a known bug, whose status 500 the nodes also log as an error. Its empty setup task
+ * makes the search skip its slow initial check of the node build.
  */
 const SCENARIO = `import { scenario, task } from "nomos-run";
 export default scenario("words")
@@ -21,13 +21,13 @@ export default scenario("words")
   .build();
 `;
 
-test("a build that rewords every log message and error text passes against the unchanged one", async (t) => {
+test("a comparison with the unchanged build passes for a build that rewords every log message and error text", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "words.scenario.ts"), SCENARIO);
   const quick = { STAND_IN_PAUSE_FACTOR: "0.05" };
   writeStandIn(join(cwd, "old"), quick);
   writeStandIn(join(cwd, "mine"), { ...quick, STAND_IN_CHANGE: "words" });
-  // Only the first shard runs the slow tests of upgrades and speed.
+  // Use the second shard, because only the first one runs the slow tests of upgrades and speed.
   const extent = ["--trials", "2", "--shard", "2/2"];
   const flags = ["--node-bin", "./mine", "--against", "./old", "--seed", "1", ...extent, ...STEADY_CLOCK];
   const { code, stdout, stderr } = await nomosRun(t, ["explore", "words.scenario.ts", ...flags, "--json"], { cwd });
@@ -52,7 +52,7 @@ for (const [change, outcome] of [
   ["words", "passed"],
   ["late-log", "inconclusive"],
 ] as const) {
-  test(`the test peer blames no node whose log has the change ${change}`, async (t) => {
+  test(`the test-peer check blames no node whose log output is altered by the planted change ${change}`, async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "peer.scenario.ts"), PEER);
     const node = writeStandIn(join(cwd, "node"), { STAND_IN_PAUSE_FACTOR: "0.05", STAND_IN_CHANGE: change });

@@ -44,7 +44,7 @@ async function run(t: TestContext, STAND_IN_CHANGE: string) {
 }
 
 describe('the first trial of the search theme "saved-state"', { concurrency: 2 }, () => {
-  it("a healthy node passes the saved-state trial, which spends an unlocked note and a reward", async (t) => {
+  it('a healthy node passes a trial of the search theme "saved-state", which spends an unlocked note and a reward', async (t) => {
     const { verdict, events, output } = await run(t, "");
     assert.equal(verdict, "passed", output);
     const done = events.flatMap((event) =>
@@ -53,7 +53,7 @@ describe('the first trial of the search theme "saved-state"', { concurrency: 2 }
     for (const kind of ["unlock", "reward", "withdrawal", "funded"]) assert.ok(done.includes(kind), `${kind}: ${done}`);
   });
 
-  it("the saved-state trial detects a node with the bug wallet-keeps-locks", async (t) => {
+  it('a trial of the search theme "saved-state" detects a node with the planted bug wallet-keeps-locks', async (t) => {
     const { found, output } = await run(t, "wallet-keeps-locks");
     assert.ok(found.includes("unlocked-note-unusable validator-2"), output);
   });
@@ -64,9 +64,13 @@ describe('the first trial of the search theme "saved-state"', { concurrency: 2 }
     ["forgets-vouchers", "reward-lost validator-2"],
     ["forgets-mempool", "mempool-lost validator-2"],
   ] as const) {
-    it(`the saved-state trial detects a node with the bug ${change}`, THOROUGH, async (t) => {
-      const { found, output } = await run(t, change);
-      assert.ok(found.includes(finding), output);
-    });
+    it(
+      `a trial of the search theme "saved-state" detects a node with the planted bug ${change}`,
+      THOROUGH,
+      async (t) => {
+        const { found, output } = await run(t, change);
+        assert.ok(found.includes(finding), output);
+      },
+    );
   }
 });

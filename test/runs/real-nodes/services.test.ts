@@ -48,7 +48,7 @@ test("a logos node funds transactions, reports block details, and says why it ca
   const cwd = scratch(t);
   writeFileSync(join(cwd, "services.scenario.ts"), SCENARIO);
   const { stdout, stderr } = await nomosRun(t, ["services.scenario.ts", "--node-bin", STAND_IN], { cwd });
-  // The first failure ends the steps, so this one shows that all others have passed.
+  // Steps stop at the first failure, so a failure of the last step shows that all earlier ones have passed.
   const said = (stdout + stderr).replace(/\s+/g, " ");
   assert.match(said, /validator-0 to claim a leader's reward within 300ms.*it refused: .*No claimable voucher found/);
 });

@@ -76,7 +76,7 @@ describe("versions of real nodes", { concurrency: 3 }, () => {
     const { stdout } = await nomosRun(t, args, { cwd });
     assert.match(stdout, /fitted +transactions\.rate from 10 to [\d.]+: a proof takes \d+ms, so the planned load/);
     const [first, second] = readEvents(latestRun(cwd)).filter((event) => event.type === "tx.planned");
-    // The planned rate has a transaction every 0.1 s, and two provers carry one every 0.4 s.
+    // The plan asks for a transaction every 0.1 s, but the two nodes can only prove one every 0.4 s.
     assert.ok(first && second && second.intended - first.intended >= 400, stdout);
   });
 

@@ -60,7 +60,7 @@ export default scenario("waits")
   .build();
 `;
 
-test("waits on logos nodes keep going during a real timer or a download, but fail if the fee can't be paid", (t) =>
+test("a waiting step on logos nodes keeps waiting during a real timer or a download, but fails if a wallet can't pay its fee", (t) =>
   undisturbed(t, async (cwd) => {
     writeFileSync(join(cwd, "waits.scenario.ts"), WAITS);
     const args = ["waits.scenario.ts", "--node-bin", LOGOS_NODE, ...STEADY_CLOCK];

@@ -160,7 +160,9 @@ test("the test runner can run only the main paths, and fails a file that has non
   assert.equal((await run(t, [fileWith(t, other)], { onlyMainPaths: true })).failures.length, 1);
 });
 
-test("a test that its mark leaves out counts as neither passed nor skipped", { timeout: 60_000 }, async (t) => {
+test("a test that is excluded by a mark such as THOROUGH counts as neither passed nor skipped", {
+  timeout: 60_000,
+}, async (t) => {
   const file = fileWith(
     t,
     `process.env.${LEFT_OUT_MARKS} = "thorough";

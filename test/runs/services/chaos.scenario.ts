@@ -1,7 +1,10 @@
 import { scenario } from "nomos-run";
 import { notebook } from "./notebook.ts";
 
-/** Takes both services down at once, which the quorum of one node would never allow. Run it with the profile `fast`. */
+/**
+ * A scenario that takes both services down at once. The quorum of its single node must not limit faults of services.
+ * Run it with the profile `fast`.
+ */
 export default scenario("service-chaos")
   .topologyWith((t) => t.validators(1))
   .service("wiped", { ...notebook, input: "start\n", after: ["killed"], ready: { http: "/" } })

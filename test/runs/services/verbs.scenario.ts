@@ -1,7 +1,7 @@
 import { scenario } from "nomos-run";
 import { notebook } from "./notebook.ts";
 
-/** Uses everything that a backend does for a service. */
+/** A scenario that uses every operation that a backend offers for a service. */
 export default scenario("service-verbs")
   .topologyWith((t) => t.validators(1))
   .wallet("payer", { notes: [100] })

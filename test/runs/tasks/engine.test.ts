@@ -250,7 +250,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGKILL"] as const) {
     const { code, stderr } = await finished;
     assert.ok(!existsSync(join(cwd, "made/slow")) && !existsSync(join(cwd, "made/slower")));
     if (signal === "SIGKILL") {
-      // The command is now orphaned, but its marks still identify it.
+      // The task's command is now orphaned, but `ps` can still tell that it belongs to the task.
       const { stdout } = await runProgram(t, ["ps"], { cwd });
       assert.match(stdout, /^task-slow-\d+ +leftover/m);
       const run = /^task-slow-\d+/m.exec(stdout)?.[0] ?? "";
@@ -272,7 +272,7 @@ test("removes a killed task's temporary files, even if its outputs are up to dat
   const { cwd, ok } = prepare(t);
   await ok("shout");
   const before = contents(cwd, "made");
-  // This process started later.
+  // A lock owner that is dead: it has this process's pid, but an earlier start time.
   const dead = `${process.pid}-1`;
   symlinkSync(`${dead}@${hostname()}`, join(cwd, "made/.loud.task.lock"));
   mkdirSync(join(cwd, `made/.loud.${dead}.part/out`), { recursive: true });

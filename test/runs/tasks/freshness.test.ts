@@ -138,18 +138,22 @@ for (const [what, line] of [
   });
 }
 
-test("a task's own outputs aren't its inputs, and a skipped task names the generated folders", MAIN_PATH, async (t) => {
-  const matches = ({ folder }: { folder: string }) => sh(folder, "find -L app -type f | sort").trim().split("\n");
-  for (const inputs of [["."], ["linked"], matches]) {
-    const folder = project(t, "mkdir app; touch app/Cargo.toml; ln -s app linked");
-    const outputs = { made: "app/deep/dist", note: "app/note" };
-    const tasks = [script("mkdir -p $made app/target; echo $$ | tee $made/a $note", { inputs, outputs })];
-    await run(folder, tasks);
-    const { outcome, notes } = await run(folder, tasks);
-    assert.equal(outcome, "skipped");
-    if (inputs !== matches) assert.match(notes, /app\/target/);
-  }
-});
+test(
+  "a task's own outputs don't count as its inputs, and the note about a skipped task names the generated folders that it ignored",
+  MAIN_PATH,
+  async (t) => {
+    const matches = ({ folder }: { folder: string }) => sh(folder, "find -L app -type f | sort").trim().split("\n");
+    for (const inputs of [["."], ["linked"], matches]) {
+      const folder = project(t, "mkdir app; touch app/Cargo.toml; ln -s app linked");
+      const outputs = { made: "app/deep/dist", note: "app/note" };
+      const tasks = [script("mkdir -p $made app/target; echo $$ | tee $made/a $note", { inputs, outputs })];
+      await run(folder, tasks);
+      const { outcome, notes } = await run(folder, tasks);
+      assert.equal(outcome, "skipped");
+      if (inputs !== matches) assert.match(notes, /app\/target/);
+    }
+  },
+);
 
 test("a pattern of inputs sees the files that an earlier task has just written", async (t) => {
   const folder = project(t, "mkdir src");
@@ -175,7 +179,7 @@ ln -s ../source d; ln -s ../../../source e; ln -s $made/b $top`;
   });
 });
 
-test("a path that an output mentions works after a failed build, a new build and a move", async (t) => {
+test("a path inside a task's output file stays valid after a failed build, after a rebuild and after the project is moved", async (t) => {
   const root = project(t, "mkdir first");
   const [first, second] = [join(root, "first"), join(root, "second")];
   const tasks = [script("mkdir $made; echo 1 > $made/a; echo cat $made/a > $made/show")];
@@ -240,7 +244,7 @@ test("a task runs again if the inputs of a needed task without outputs have chan
   assert.equal(sh(folder, "cat made"), "2\n");
 });
 
-test("an output with the real path of another task's folder still works after that task runs again", async (t) => {
+test("a task's output that refers to another task's folder by its resolved path still works after that other task runs again", async (t) => {
   const folder = scratch(t);
   const first = script("mkdir $made; echo 1 > $made/a", {}, "first");
   const needs = { tasks: ["first"] };
@@ -277,7 +281,7 @@ test("a build keeps the user's hidden copies of its output, whatever their names
   sh(folder, `rmdir ${copies}; rm ${files}`);
 });
 
-test("a build deletes the hidden folder of an earlier version's build, but no copy of it", async (t) => {
+test("a task deletes the hidden output folder that an earlier version of nomos-run built, but not the user's copy of that folder", async (t) => {
   const folder = scratch(t);
   const tasks = [script("mkdir $made; echo built > $made/a")];
   await run(folder, tasks);
@@ -396,7 +400,7 @@ test("a task always runs if it needs one that declares neither inputs nor output
   assert.equal((await run(folder, tasks)).outcome, "done");
 });
 
-test("a variable named like a secret still affects a task's digest, unless a secret option reads it", () => {
+test("a variable with a secret-like name still affects a task's digest, unless it supplies the value of a secret option", () => {
   const digests = (parts: Partial<TaskDefinition>) =>
     new Set(["a", "b"].map((GAS_TOKEN) => codeDigest(script("true", parts), { GAS_TOKEN }))).size;
   const options = { token: { summary: "a token", variable: "GAS_TOKEN" } };

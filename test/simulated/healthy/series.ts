@@ -63,7 +63,7 @@ export async function caughtOf(
 /** Nodes that win the lottery half as often as planned: 1 - (1 - f') = (1 - (1 - f)) / 2. */
 export const HALF_SPEED: Tampering = { consensus: (planned) => ({ ...planned, f: planned.f / 2 }) };
 
-/** Nodes that answer and agree, but make no blocks from the middle of the drive on. */
+/** Makes nodes answer and agree, but stop making blocks halfway through the scenario's duration. */
 export const STALLED: Tampering = {
   begin(network, cluster, clock) {
     const slots = 25;

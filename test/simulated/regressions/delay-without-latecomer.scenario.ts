@@ -1,7 +1,7 @@
 import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// A delay of all links was skipped, and so never tested, while a node had not joined yet.
+// Regression test: a delay of all links was skipped, and so never tested, while a node had not joined yet.
 export const expected: Expected = { verdict: "passed", ledger: { delay: "healed", join: "healed" } };
 
 export default scenario("delay-without-latecomer")

@@ -1,7 +1,8 @@
 import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// The probes of one delay counted as lost while another delay was active, so neither seemed to take effect.
+// Regression test: the probes of one link delay counted as lost while another delay was active, so neither fault seemed
+// to take effect.
 export const expected: Expected = { verdict: "passed", ledger: { delay: "healed" } };
 
 export default scenario("delays-at-once")

@@ -1,7 +1,8 @@
 import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// The partition can't begin while the clock is off. The run passed as if the partition had been tested.
+// Regression test: the partition can't begin while a node's clock is offset, but the run passed as if the partition had
+// been tested.
 export const expected: Expected = {
   verdict: "inconclusive",
   ledger: { "clock-offset": "healed", partition: "skipped" },

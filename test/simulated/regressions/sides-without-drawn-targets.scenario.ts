@@ -1,8 +1,8 @@
 import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// A partition with explicit groups was skipped when a node was down that belonged to its random default targets, which
-// it doesn't use.
+// Regression test: a partition with explicit groups was skipped because one of its randomly drawn default targets was
+// down, although it doesn't use those targets.
 export const expected: Expected = { verdict: "passed", ledger: { stop: "healed", partition: "healed" } };
 
 export default scenario("sides-without-drawn-targets")

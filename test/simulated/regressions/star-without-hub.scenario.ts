@@ -1,7 +1,8 @@
 import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// A star without its hub falls apart. The leaves finalised different blocks, so agreement failed.
+// Regression test: a star falls apart while its hub is down. The leaves finalised different blocks, so the agreement
+// check failed.
 export const expected: Expected = {
   refused: /NR-PLAN-PARTITION stopping validator-0 splits the star into 1\/1\/1\/1 nodes/,
 };

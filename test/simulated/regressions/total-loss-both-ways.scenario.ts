@@ -1,7 +1,8 @@
 import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// With total loss in both directions, probes have no connection, so the loss was never detected.
+// Regression test: with total packet loss in both directions, the link probes have no connection, so the loss was never
+// detected.
 export const expected: Expected = { verdict: "passed", ledger: { loss: "healed" } };
 
 export default scenario("total-loss-both-ways")

@@ -2,9 +2,9 @@ import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
 /**
- * Some shares have no holder, because one was wiped and the other has not joined yet. The wiped node could not sample
- * the blobs of its latest blocks, but reported itself as online, and proposed blocks on its own branch for half a
- * minute.
+ * Regression test: no node holds some of the blobs' shares, because one holder was wiped and the other has not joined
+ * yet. The wiped node could not sample the blobs of its latest blocks, but reported itself as online, and proposed
+ * blocks on its own branch for half a minute.
  */
 export const expected: Expected = { verdict: "passed", ledger: { join: "healed", wipe: "healed" } };
 

@@ -94,7 +94,7 @@ test("the default expectations still judge a run whose steps pass", async () => 
   assert.match(report.why, /keep-up: validator-1/);
 });
 
-test("after startedBySteps(), a node that joins dials nobody by default", async () => {
+test("in a scenario with startedBySteps(), a node that joins connects to no peers by default", async () => {
   const run = await simulateSteps(async ({ nodes: [a, b, c], expect, faults }) => {
     await Promise.all([a.start(), b.start()]);
     await faults.join({ targets: c });

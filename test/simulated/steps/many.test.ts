@@ -63,7 +63,7 @@ test("chained payments need no block between them, and can spend the last unit",
 test("a wait for many transactions says how many are missing, and where they are", async () => {
   const missing = await run(async ({ nodes: [, b], wallets: { alice, bob }, expect }) => {
     const payments = await alice.prepare.payMany(12, bob, 1, { chained: true });
-    // The fourth stays unsent, so the two after it can't be included.
+    // The fourth payment stays unsent, so the two that follow it in the chain of payments can't be included.
     for (const index of [0, 1, 2, 4, 5]) await payments[index]?.submit({ via: b });
     await expect(payments).toBeIncluded({ on: b, within: "20s" });
   });

@@ -5,7 +5,7 @@ import { Excuses } from "../../../lib/model/evidence/judgement/excuses.ts";
 import type { StepsFunction } from "../../../lib/workloads/steps/steps.ts";
 import { simulateSteps } from "../../support/steps.ts";
 
-/** Returns the outcome that failed steps have if the machine stalled all the time. */
+/** Runs failing steps, and returns the outcome that they would get if the machine had stalled throughout the run. */
 async function outcomeInTrouble(steps: StepsFunction) {
   const { events, report } = await simulateSteps(steps);
   const seq = events.findIndex(({ type }) => type === "window.opened");

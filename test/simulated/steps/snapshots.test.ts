@@ -28,7 +28,8 @@ test("a node starts alone with the chain of another node's saved state", async (
   const [saved, restored] = run.events.filter(({ type }) => type === "snapshot.saved" || type === "node.restored");
   assert.partialDeepStrictEqual(saved, { name: "six", path: "snapshots/six", nodes: ["validator-0"] });
   assert.partialDeepStrictEqual(restored, { node: "validator-1", snapshot: "six", of: "validator-0", height: 6 });
-  // If peers were running, only the log would reveal that this first start had dropped the state.
+  // Check the log too: with running peers, only the log would reveal that the node had dropped its restored state and
+  // synced again.
   const logged = run.events.filter((event) => event.type === "chain.logged").find(({ node }) => node === "validator-1");
   assert.deepEqual(logged?.loads, [{ height: 6 }]);
 });
@@ -86,7 +87,7 @@ test("restoring a snapshot doesn't hide a chain conflict with a node that kept r
   assert.match(report.why, /^agreement: your partition.* split the chain for good/);
 });
 
-test("a leader that is restored within a slot isn't blamed for its second block", async () => {
+test("a leader that is restored from a snapshot within a slot isn't blamed for signing a second block in that slot", async () => {
   const run = await simulateSteps(
     async ({ nodes: [a], expect, snapshots }) => {
       const saved = await snapshots.save("early");

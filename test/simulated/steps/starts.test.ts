@@ -40,7 +40,7 @@ test("a node has the peers that it dials and those that dial it, and no others",
   assert.deepEqual(dialled(result), ["0>", "1>0", "2>"]);
 });
 
-test("a node keeps each start option until a later start replaces it, also through a fault", async () => {
+test("a node keeps each option that a step started it with until a later start replaces it, even across a kill fault", async () => {
   const result = await passed(async ({ nodes: [a, b, c], expect, faults }) => {
     await Promise.all([a.start(), c.start()]);
     await b.start({ downloadFrom: a });

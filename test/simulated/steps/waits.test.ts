@@ -81,7 +81,7 @@ test("a default deadline follows the block rate, and catches a node that stalls"
   assert.ok(quick < 200_000 && slow > 5 * quick, deadlines.join());
 });
 
-test("the deadline for n blocks is the fewest slots that a healthy chain misses at most once in a million times", () => {
+test("the deadline for n blocks is the smallest number of slots that a healthy chain exceeds at most once in a million times", () => {
   // In n slots, the chain gets no block with probability 2^-n, and fewer than two with (n + 1) * 2^-n.
   assert.deepEqual([slotsForBlocks(0, 0.5), slotsForBlocks(1, 0.5), slotsForBlocks(2, 0.5)], [0, 20, 25]);
   assert.equal(slotsForBlocks(7, 1), 7);

@@ -54,7 +54,7 @@ test("a wallet pays, splits, joins and sweeps exact amounts", async () => {
   );
 });
 
-test("payments from one note wait for each other's change, and for pending incoming payments", async () => {
+test("a payment from a wallet with a single note waits for the change of the previous payment, or for a pending incoming payment", async () => {
   assertPassed(
     await run(async ({ nodes, wallets: { alice, bob, carol }, expect }) => {
       const back = bob.pay(alice, 3);

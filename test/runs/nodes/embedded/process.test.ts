@@ -155,11 +155,12 @@ test("the embedded node prints an internal error before it exits", async (t) => 
   await node.answers();
   await reaches(node, 1);
   const database = new DatabaseSync(node.store);
-  // The node doesn't wait for locks, so this write must release its lock without waiting for the disk.
+  // Turn off syncing, so that this statement releases its database lock quickly: the node fails instead of waiting for
+  // a lock.
   database.exec("PRAGMA busy_timeout = 5000; PRAGMA synchronous = OFF; DROP TABLE blocks");
   database.close();
   assert.deepEqual(await node.ended(), { code: 70, signal: null });
-  // The node fails on the lock instead of the missing table if it writes while the statement above runs.
+  // If the node writes while the table is being dropped, it reports the database lock instead of the missing table.
   assert.match(node.err, /no such table: .*blocks|database is locked/);
 });
 

@@ -80,7 +80,7 @@ test("mixing releases with incompatible chains is refused, and the error names b
   ]);
 });
 
-test("a node checkout with nullifier keys funds the wallets under their new public keys", async (t) => {
+test("if a node checkout derives public keys in the newer way (nullifier keys), the genesis funds the wallets under those keys", async (t) => {
   // The node's circuits fix this public key for the secret 0.
   const publicKey = toLittleEndianHex(972202553888197888567329063379813321440011391652189983173398887118271398762n);
   const plan = fromCheckout(t, { publicKey });
@@ -113,7 +113,7 @@ function withLearningRate(checkout: string, rate: number): string {
   return checkout;
 }
 
-test("a node checkout gets the plan's settings and is judged by them, whether a flag or a program names it", async (t) => {
+test("a node checkout runs and is judged with the plan's chain settings, whether a flag or the scenario's program() names the checkout", async (t) => {
   const checkout = withLearningRate(standInCheckout(t), 0.9);
   const tuned = network().chainWith({ settings: { learningRate: 0, uncleWindow: 3 } });
   for (const [plan, rate, window] of [
@@ -143,7 +143,8 @@ test("checkouts with the same node are different builds if their templates or to
       .build(),
   );
   const { prepared } = await prepare(plan);
-  // The stand-in is a script, so its path alone tells these checkouts apart. A real node is no script.
+  // Remove the script paths to imitate real binaries. The stand-in is a script, so its path alone would tell these
+  // checkouts apart.
   const binaries = prepared.programs?.map((one) => ({ ...one, build: { ...one.build, scriptPath: undefined } }));
   assert.deepEqual(checkBuilds(plan, prepared.programs), []);
   assert.deepEqual(

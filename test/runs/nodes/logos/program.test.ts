@@ -167,7 +167,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("a node's configuration check that times out doesn't count as rejecting the files", async (t) => {
+  it("if a node program's configuration check times out, the error reports the timeout and not a rejected configuration", async (t) => {
     const path = program(t, script("sleep 60"));
     const hasty: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(ms / 1_000, signal) };
     await assert.rejects(refusalOf(askProgram(path, undefined, {}, hasty), START, []), {
@@ -247,7 +247,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     ["0.3.1", "1.000000000", "variant", "declaration_id"],
     ["0.3.6", "1s", "mapping", "declaration"],
   ] as const) {
-    it(`${version} gets durations and metrics in the forms that it accepts, and only a provider gets its declaration`, async (t) => {
+    it(`release ${version} gets durations and metrics settings in the formats that it accepts, and only a Blend provider gets a declaration setting`, async (t) => {
       const found = await find(program(t, reporting(version)));
       assert.deepEqual([found.dialect.second, found.metricsForm], [second, metricsForm]);
       const plan = { ...SAMPLE.plan, chain: { blend: { ...DEFAULT_BLEND, providers: 1 } } };

@@ -64,7 +64,7 @@ describe("older releases", { concurrency: 2 }, () => {
     assert.partialDeepStrictEqual(await inscribe(), { accepted: true });
   });
 
-  it("an inscription on 0.2.2 pays a fee that also covers the next price", async (t) => {
+  it("an inscription on release 0.2.2 pays a fee that is still enough after the next price rise", async (t) => {
     const { client, inscribe, from, port } = await started(t, "0.2.2");
     const before = must(await client.balance(from), "a balance");
     assert.ok((await inscribe()).accepted);

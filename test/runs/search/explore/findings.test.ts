@@ -64,7 +64,7 @@ test("a failing trial gets a new file if the file saved earlier for the same bug
   assert.match(readFileSync(join(saved, "ledger.scenario.ts"), "utf8"), /seed\("old"\)/);
 });
 
-test("the lowest-numbered failing trial represents a bug even if it ends later, and the three lowest-numbered are kept", async (t) => {
+test("a bug is represented by its lowest-numbered failing trial, even if that trial ends later, and the three lowest-numbered trials are kept", async (t) => {
   const { saved, findings } = await secondSearch(t);
   const wanted = [6, 3, 5, 4, 7].map((number) => {
     const trial = failing(`trial-${number}`);
@@ -108,7 +108,7 @@ test("a finding's saved run keeps the state of the node at fault, and of all nod
   assert.deepEqual(keptAfter("agreement"), [true, true, true]);
 });
 
-test("a second bug in a saved scenario gets a new file only if that bug's own scenario no longer fails", async (t) => {
+test("if a saved scenario shows a second bug, that bug gets a new file only if its own saved scenario no longer fails", async (t) => {
   const filesAfter = async (own: string[]) => {
     const { memory, addSaved, files } = await secondSearch(t);
     memory.addFinding("a.scenario.ts", "logs", true);
@@ -136,7 +136,7 @@ test("an intermittent bug isn't new if a trial shows it after its saved scenario
   );
 });
 
-test("a .fail mark covers only the file's own bug, and is reported as unneeded if the file shows only another bug", async (t) => {
+test("an expected-failure mark (.fail) covers only its file's own bug, and is reported as unneeded if the file shows only another bug", async (t) => {
   const search = await secondSearch(t);
   const trial = { ...failing("old", ["logs"]), expectedFailure: { reason: "tracked" } };
   const { known, state } = savedRun(join(search.saved, "ledger.scenario.ts"), trial, search);
@@ -164,7 +164,7 @@ async function searches(t: TestContext) {
     findings.addSaved(runs);
     return findings;
   };
-  /** Shrinks without any run, so that only the experiments of the test count. */
+  /** Goes through shrinking without starting any run, so that only the results that the test has added count. */
   const shrink = async (findings: Findings) => {
     const queue = new Queue({ ...opened, table: new Table(), budgetMs: Infinity, isSimulated: true });
     queue.close("shrink", "rate");
@@ -173,7 +173,7 @@ async function searches(t: TestContext) {
   return { ...opened, begin, shrink, read: (name: string) => readFileSync(join(opened.saved, name), "utf8") };
 }
 
-test("failures that begin together after a restart form one finding, whose .fail mark doesn't hide a later failure", async (t) => {
+test("failures that begin together after a restart form one finding, and marking it as expected (.fail) doesn't hide a later failure", async (t) => {
   const { begin, read } = await searches(t);
   const [lead, follower, later] = [
     afterRestart("ledger", 6_000),
@@ -194,7 +194,7 @@ test("failures that begin together after a restart form one finding, whose .fail
   );
 });
 
-test("a .fail mark covers no other panic of the same source line", async (t) => {
+test("marking one panic as an expected failure (.fail) doesn't cover another panic from the same source line", async (t) => {
   const { begin } = await searches(t);
   const panic = (rest: string) => failing("1", [failure("panic", { identity: panicked("failed", { rest }) })]);
   begin().add(panic("InsufficientBalance"), 1);
@@ -260,7 +260,7 @@ test("a finding's page takes its description and severity from one run, and only
   assert.doesNotMatch(read("ledger.md"), /validator-7|private/);
 });
 
-test('a finding that an earlier version saved as "without a restart" stays separate from the one marked .fail', async (t) => {
+test('a finding that an earlier version saved as "without a restart" stays separate from the same bug\'s finding with a restart, which is marked .fail', async (t) => {
   const { begin, saved } = await searches(t);
   const restarted = afterRestart("ledger", 6_000);
   begin().add(failing("1", [restarted], RESTARTING), 1);
@@ -329,7 +329,7 @@ test("shrinking says that it stopped because the user edited the scenario", asyn
   assert.equal(second[1].shrunk?.end, "edited");
 });
 
-test("an earlier finding doesn't absorb a new failure as a symptom, and its .fail mark doesn't hide a bug with its own file", async (t) => {
+test("a finding from an earlier search doesn't absorb a new failure as a symptom, and its .fail mark doesn't hide a bug that has its own saved scenario", async (t) => {
   const { begin } = await searches(t);
   const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 6_500)];
   const first = begin();
@@ -356,7 +356,7 @@ test("a bug marked with .fail isn't listed as gone if a trial shows it after its
 
 const CRASH = failure("no-unexpected-exit", { role: "crash", atMs: 40_000 });
 
-test("a .fail mark doesn't hide a listed symptom that occurs much later on another node", async (t) => {
+test("an expected-failure mark (.fail) doesn't hide one of its bug's known symptoms if that occurs much later on another node", async (t) => {
   const { begin } = await searches(t);
   const lead = afterRestart("ledger", 6_000);
   begin().add(failing("1", [lead, afterRestart("logs", 6_500)]), 1);
@@ -402,7 +402,7 @@ test("a crash caused by traffic alone stays private when its scenario is lengthe
   assert.equal(file.describe(longer, {}).harm, "attack");
 });
 
-test("a saved bug is renamed after the node's error message only if an earlier version recorded it", async (t) => {
+test("a saved bug is renamed after the node's error message only if its old name was stored by an earlier version of nomos-run", async (t) => {
   const { saved, memory, ...search } = await secondSearch(t);
   const variant = { by: "answer", status: 500, message: "closed" } as const;
   const answered = failing("old", [failure("ledger", { identity: { kind: "rule", variant } })]);
@@ -413,7 +413,7 @@ test("a saved bug is renamed after the node's error message only if an earlier v
   assert.deepEqual(bugs(), ['the answer 500 "closed"']);
 });
 
-test("a saved finding is renamed if the warning in its name is now routine, or if its name now includes a warning", async (t) => {
+test("a saved finding gets its failure's current name if its stored name quotes no log warning, or one that now counts as routine", async (t) => {
   const { saved, ...search } = await secondSearch(t);
   const stuck = failing("old", [
     failure("late", { identity: { kind: "symptom", ofNode: { isAstray: false, warning: "loop" } } }),
@@ -449,7 +449,7 @@ test("the index lists the findings of two searches that share a folder", async (
   assert.match(readFileSync(join(opened.saved, "index.md"), "utf8"), /agreement\.md.*ledger\.md/s);
 });
 
-test("a saved finding still matches its panic on another source line, unless the panic's message is generic", async (t) => {
+test("a saved finding still matches its panic after the source line has moved, unless the message is a standard one such as a failed unwrap()", async (t) => {
   const search = await openSearch(t, written);
   const isFollowed = (message: string) => {
     const saved = scratch(t);
@@ -469,7 +469,7 @@ test("a saved finding still matches its panic on another source line, unless the
   ]);
 });
 
-test("a finding that was saved under its symptom is renamed after its cause once a run shows the node at fault", async (t) => {
+test("a finding that was saved under a check's name is renamed once a run shows which node's behaviour causes the failure", async (t) => {
   const { saved, memory, ...search } = await secondSearch(t);
   const behind = failing("old", [failure("ledger", { identity: astray() })]);
   const { bugs } = savedRun(join(saved, "ledger.scenario.ts"), behind, { ...search, saved, memory });
