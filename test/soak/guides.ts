@@ -26,7 +26,8 @@ const IS_AVAILABLE: Readonly<Record<Need, () => boolean>> = {
 function provideFiles(cwd: string, has: readonly Need[]): void {
   if (has.includes("node")) {
     symlinkSync(NODE, join(cwd, "logos-blockchain-node"));
-    // The comments give the scripts different checksums, so that they count as two builds.
+    // Each wrapper script has its name in a shell comment. That gives the two different checksums, so that they count
+    // as two builds.
     for (const name of ["node-old", "node-new"]) {
       writeFileSync(join(cwd, name), `#!/bin/bash\n# ${name}\nexec ${quote(NODE)} "$@"\n`, { mode: 0o755 });
     }

@@ -115,7 +115,7 @@ test("login: no transaction is lost if the credential plugin fails once", (t) =>
     assert.ok(!existsSync(down), "the plugin has failed");
   }));
 
-test("away: a run passes although its client loses the cluster for two minutes", (t) =>
+test("away: an in-cluster run passes although its client can't reach the cluster for two minutes", (t) =>
   undisturbed(t, async (cwd) => {
     const { hostname, port } = new URL((await clusterEntry())["server"] ?? "");
     const sockets: Socket[] = [];
@@ -145,7 +145,7 @@ test("away: a run passes although its client loses the cluster for two minutes",
     await assertGone(runId);
   }));
 
-test("follow: after a closed terminal, all events arrive, also those that the pod's buffer has dropped", (t) =>
+test("follow: a client that reconnects after its terminal was closed gets all events, even those that the pod's buffer has dropped", (t) =>
   undisturbed(t, async (cwd) => {
     const namespace = await givenNamespace(t);
     await limitContainers(namespace);

@@ -52,7 +52,7 @@ function withoutTimes(json: string): unknown {
   return JSON.parse(json, (key, value: unknown) => (key === "seconds" || key === "falseAlarm" ? undefined : value));
 }
 
-test("same: three workers find what one process finds, although a worker and the client are lost", async (t) => {
+test("same: an in-cluster search with three workers finds the same as a local search, although a worker and the client are killed", async (t) => {
   const [alone, cwd, elsewhere] = [scratch(t), scratch(t), scratch(t)];
   const search = (folder: string) => [
     writeBuggy(folder, BUG, 4),
@@ -82,7 +82,7 @@ test("same: three workers find what one process finds, although a worker and the
   assert.equal((await nomosRun(t, ["recheck", "latest"], { cwd: elsewhere })).code, 1, "the evidence is whole");
 });
 
-test("shrunk: a finding with custom code runs on this machine, and the next search runs it first", async (t) => {
+test("shrunk: a finding with custom code from an in-cluster search runs on this machine, and the next search runs it first", async (t) => {
   const cwd = scratch(t);
   mkdirSync(join(cwd, "tests"));
   writeFileSync(join(cwd, "seeds.ts"), 'export const isFirst = (seed: string) => seed === "1-1";');
@@ -155,7 +155,7 @@ export default scenario("calm").topologyWith((t) => t.networkFull().validators(3
   assert.equal(await objectsIn(namespace), atFirst);
 });
 
-test("quota: with room for one of three workers, the search says why, and no trial starves", async (t) => {
+test("quota: if a quota allows only one of three search workers, the search says so and still runs every trial in order", async (t) => {
   const cwd = scratch(t);
   const namespace = await givenNamespace(t);
   await kubectl(`create quota pods -n ${namespace} --hard=pods=2`);
@@ -182,7 +182,8 @@ export default scenario("slow").topologyWith((t) => t.networkFull().validators(3
   const { code, stdout, stderr } = await finished;
   assert.equal(code, 0, stdout + stderr);
   assert.match(stderr, /2 at a time on the fast clock/);
-  // In real time, no trial could end before its drive does.
+  // A trial that passes this quickly proves the fast clock: in real time, none could end before its scenario's
+  // duration.
   assert.match(stderr, /^\W*(?:[1-5]?\d?\ds|\dm) +trial \d: passed/m);
   await assertGone(runId);
 });

@@ -40,7 +40,7 @@ interface Trial {
   readonly code?: string;
   readonly flags?: readonly string[];
   readonly env?: Record<string, string>;
-  /** Called when the window opens. */
+  /** Injects the cluster problem. Called when the run's judged window opens. */
   plant?(folder: string): Promise<unknown>;
 }
 
@@ -210,7 +210,7 @@ const TRIALS: Record<string, (t: TestContext) => Promise<void>> = {
     assert.equal((await run(t, { plant })).verdict, "failed");
   },
 
-  // This comes last, because the machine doesn't return.
+  // This trial comes last, because the machine that it disconnects doesn't come back.
   async "a machine that dies near the end is named, and leaves no pods"(t) {
     const plant = async () => {
       await systemClock.sleep(55_000);

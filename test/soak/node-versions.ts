@@ -27,7 +27,10 @@ const allowed = (JSON.parse(listed) as string[])
   .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }));
 const lines = [...Map.groupBy(allowed, lineOf).values()];
 const newest = lines.flatMap((line) => line.slice(-1));
-/** Odd lines live for six months, so only the newest of them runs in real time. */
+/**
+ * The versions that also get a run in real time. Node's odd major versions are supported for only six months, so only
+ * the newest one is included.
+ */
 const supported = newest.filter((version) => lineOf(version) % 2 === 0 || version === newest.at(-1));
 
 test("the npm package passes the smoke scenario on every supported major version of Node", async (t) => {

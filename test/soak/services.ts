@@ -63,7 +63,7 @@ async function series(all: TestContext): Promise<void> {
   }
 }
 
-test(`services on ${BACKEND}`, async (all) => {
+test(`a scenario's services work and are cleaned up on the backend ${BACKEND}`, async (all) => {
   const programs = ["node", "redis-server"].map(
     (name) => findTool(name, process.env) ?? assert.fail(`install ${name}`),
   );

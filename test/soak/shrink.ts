@@ -14,7 +14,7 @@ async function shrinkLatest(t: TestContext, cwd: string) {
   return { ...shrunk, seconds };
 }
 
-/** The faults that each bug needs, by their places among twenty. */
+/** The faults that each bug needs, by their index in a list of twenty faults. */
 const NEEDED: Readonly<Record<string, Readonly<Record<number, string>>>> = {
   "ban-peers-after-pause": { 19: "pause" },
   "skip-storing-download": { 6: "wipe", 19: "kill" },
@@ -40,7 +40,7 @@ for (const [kind, needed] of Object.entries(NEEDED)) {
   });
 }
 
-test("a failure on processes that repeats every second time shrinks without being lost", async (t) => {
+test("shrinking doesn't lose a failure on local processes that occurs only in every second run", async (t) => {
   const cwd = scratch(t);
   const calls = `
   .topologyWith((t) => t.slotDuration("500ms"))

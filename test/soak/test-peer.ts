@@ -9,7 +9,8 @@ const NODE = must(process.env["NOMOS_RUN_TEST_NODE"], "the variable NOMOS_RUN_TE
 const RUNS = 5;
 const MOST_MS = 120_000;
 
-// With the usual window of one block, every uncle on the chain breaks a second rule.
+// Use a larger uncle window: with the usual window of one block, every invalid uncle on the chain would also break a
+// second rule.
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("table")
   .topologyWith((t) => t.validators(2).stake(1, 19_000).slotDuration("1s").activeSlotCoeff(0.6).securityParam(20))

@@ -6,7 +6,7 @@ import { bodyRoot, noteIds, transactionHash } from "./chain/hashes.ts";
 import { type Declaration, type Operation, ZERO_PROOF } from "./chain/types.ts";
 import { text, u8, u32, ZERO } from "./crypto/bytes.ts";
 
-/** Later builds have another name for the faucet. */
+/** The name of the flag for the faucet note, which later builds have renamed. */
 const FAUCET = process.env["STAND_IN_FAUCET_FLAG"] ?? "faucet";
 const REQUIRED = ["inscription-params", "stake-holders", "providers", FAUCET];
 

@@ -37,7 +37,7 @@ export async function ask(
     env: { ...options.env },
     folder: options.cwd,
     onUncaught: () => () => undefined,
-    // Otherwise a scenario that ends the program would make the test file pass.
+    // Report an early exit as a failure. Otherwise a scenario that calls process.exit would make the test file pass.
     onExit: (meaning) => {
       const fail = () => {
         console.error(meaning());

@@ -1,10 +1,10 @@
 import { scenario } from "./program.ts";
 
 /**
- * The chaos scenario with slots of 250 ms. 25 s are 100 slots instead of 45, enough for more than two restarts. A
- * restart takes the same real time as with the default profile, and thus eight times as many slots. So there are 50
- * wallets instead of 20, which would last four blocks, and five channels instead of two. `scripts/soak chaos` runs the
- * scenario unchanged.
+ * The chaos scenario with slots of 250 ms. A duration of 25 s has 100 slots instead of 45, enough for more than two
+ * restarts. A restart takes the same real time as with the default profile, and thus eight times as many slots. The
+ * default 20 wallets would last only four blocks, so there are 50, and five channels instead of two. `scripts/soak
+ * chaos` runs the scenario unchanged.
  */
 export const chaosFor = (duration: string) => [
   scenario("chaos"),

@@ -1,11 +1,14 @@
 import type { Failure, Trace } from "../../lib/search/triage/failure.ts";
 import type { Identity, Role } from "../../lib/search/triage/identity.ts";
 
-/** The cause and the evidence of a failure that a test makes up. */
+/** The cause and the evidence of a fake failure that a test creates. */
 export interface Script extends Trace {
-  /** Any name for the bug, as a saved finding may have. By default, the name follows from the identity. */
+  /** Overrides the bug's name, as a saved finding may do. By default, the name is derived from `identity`. */
   readonly bug?: string;
-  /** Stands for the plainest identity with this role. The default is a broken rule. */
+  /**
+   * A shorthand for the simplest `identity` of this sort: a crash, a violated rule or a symptom. The default is a
+   * violated rule.
+   */
   readonly role?: Role;
   readonly identity?: Identity;
 }
@@ -22,7 +25,7 @@ export function panicked(start: string, more: { readonly location?: string; read
   return { kind: "panic", start, ...more };
 }
 
-/** Returns the identity of a node that has fallen out of step. */
+/** Returns the data that identifies a failure in which one node has stopped following the others' chain. */
 export function astray(warning?: string): Identity {
   return { kind: "symptom", ofNode: { isAstray: true, warning } };
 }

@@ -27,7 +27,7 @@ export function listeningPeer(
   const accept = async () => {
     const connection = await server.inboundConnection();
     const [identify, gossip] = [await connection.inboundStream(), await connection.outboundStream()];
-    // The add-on closes a stream when it is garbage-collected.
+    // Keep references to the streams, because the QUIC add-on closes a stream when it is garbage-collected.
     t.after(() => void [identify, gossip]);
     await gossip.write(sent("/meshsub/1.1.0", field(1, field(2, Buffer.from(blocks)))));
     await identify.write(sent("/ipfs/id/1.0.0", field(3, Buffer.from(downloads))));

@@ -1,4 +1,7 @@
-/** Runs the questions of a comparison through the real queue. A script stands for the nodes. */
+/**
+ * Runs the decision logic of a build comparison through the real queue of runs. A script supplies each run's result in
+ * place of nodes.
+ */
 
 import type { NodeKind } from "../../lib/model/node/node-kind.ts";
 import type { WrittenDocument } from "../../lib/plan/written.ts";
@@ -15,7 +18,7 @@ import { asError, type Trial } from "../../lib/search/trial.ts";
 import type { Job } from "../../lib/search/workers/protocol.ts";
 import { astray, type Script as Cause, caused } from "./failures.ts";
 
-/** The things that a scripted run can show, with the names of their entries. */
+/** The failures and differences that a scripted run can show, with their names in the comparison's result. */
 export const NAMES = {
   crash: "finding crash",
   rule: "finding rule",
@@ -50,7 +53,10 @@ export interface ScriptedRun {
 /** Returns what a run shows, or null if it ends with an error. */
 export type Script = (run: ScriptedRun) => readonly Shown[] | null;
 
-/** Only old nodes can disagree in a run of the old build, and no answer is compared in a run of the new one. */
+/**
+ * Returns the trial that shows these problems. In a run of the old build, only old nodes can disagree; in a run of the
+ * new build, no responses are compared.
+ */
 function trialOf(shown: readonly Shown[] | null, side: Side): Trial {
   if (!shown) return { verdict: "error", why: "the machine failed", failures: [] };
   const failures = shown.flatMap((bug) => {
@@ -78,7 +84,9 @@ function scenarioNamed(file: string, trial: number): Scenario {
   return onBuilds({ type: "file", file, round: 1 }, { builds: BUILDS }, trial);
 }
 
-/** All nodes of an upgrade start with the old build, so the builds can't be swapped. */
+/**
+ * Returns an upgrade scenario. All its nodes start with the old build, so it has no variant with the builds swapped.
+ */
 function upgradeNamed(file: string): Scenario {
   const programsOn = (side: Side) => (side === "mixed" ? [BUILDS.old, BUILDS.new] : [BUILDS[side]]);
   return { id: file, jobFor: (side) => ({ type: "file", file, round: 1, programs: programsOn(side) }) };
@@ -89,7 +97,10 @@ function runOf(job: Job): ScriptedRun {
   return { scenario: job.type === "file" ? job.file : "", side, isSwapped: job.both?.isSwapped === true };
 }
 
-/** All trials belong to the first round. The budget ends after `maxRuns` runs. */
+/**
+ * Runs a scripted comparison. All its trials belong to the search's first round, and its budget ends after `maxRuns`
+ * runs.
+ */
 export async function compared(
   script: Script,
   { trials = 6, maxRuns = Infinity, jobs = 1, accept = [] as string[] } = {},

@@ -19,7 +19,7 @@ export function scriptedQueue(run: (job: Job) => Trial | Promise<Trial>, more: P
 
 type Scripted = Omit<ShrinkOptions, "measure"> & { run(document: WrittenDocument): Trial | Promise<Trial> };
 
-/** Returns the options of a shrinker whose measurements count the results of `run`. */
+/** Returns the options for a shrinker that calls `run` instead of starting real runs. */
 export function shrinkingWith({ run, ...options }: Scripted): ShrinkOptions {
   const runJob = (job: Job) => (job.type === "document" ? run(job.document) : Promise.reject(new Error("no document")));
   const { queue } = scriptedQueue(runJob, { jobs: options.jobs });

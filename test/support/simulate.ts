@@ -31,7 +31,7 @@ export interface SimulatedRun {
 interface Options extends SimulationOptions {
   readonly seed: string;
   readonly profile?: "default" | "fast";
-  /** As `--snapshot`. */
+  /** The snapshot to start from, as with `--snapshot`. */
   readonly snapshot?: string;
   /** Folder for logs; by default a temporary one, which is removed. */
   readonly folder?: string;

@@ -16,12 +16,12 @@ export interface ControlledNetwork {
   readonly maySplit?: boolean;
 }
 
-/** What a user's command can do. A name stands for the node in a call's path. */
+/** The control API as a user's command sees it. A string in place of the body names the node in the call's path. */
 export interface Client {
   call<Name extends CallName>(call: Name, body?: BodyOf<Name> | string): Promise<AnswerOf<Name>>;
   /** Returns the error of a call; undefined if it succeeds. */
   errorOf<Name extends CallName>(call: Name, body?: BodyOf<Name> | string): Promise<CodedError | undefined>;
-  /** Returns true while calls let the clock run ahead. */
+  /** Returns true while a call is fast-forwarding the clock. */
   isSkipping(): boolean;
   readonly steps: Steps;
 }

@@ -6,7 +6,10 @@ import type { Entry } from "./entry.ts";
 import { bodyRoot, headerId } from "./hashes.ts";
 import type { Block, Header, Transaction } from "./types.ts";
 
-/** Returns the key that signs a header. A real leader's proof binds that key, and here the entropy does. */
+/**
+ * Returns the secret key that signs a header. A real leader's proof commits to that key; the stand-in derives the key
+ * from the proof's entropy instead.
+ */
 export const leaderSecret = (entropy: string): string => hash(text("leader"), fromHex(entropy));
 
 export const voucherOf = (note: string, slot: number): string => hash(text("voucher"), fromHex(note), u64(slot));

@@ -2,7 +2,7 @@ import { isChanged } from "../command/formats.ts";
 import type { Deployment } from "../config/deployment.ts";
 import { genesisTime } from "../config/deployment.ts";
 
-/** The error in the genesis time when release 0.2.2 misread letters of the chain's name as the time. */
+/** How far off the genesis time was, in ms, when release 0.2.2 misread letters of the chain's name as the time. */
 const MISREAD_MS = 835_550_149_000;
 
 /** The chain's parameters, and the values derived from the current time. */

@@ -31,7 +31,7 @@ interface Deposit {
 
 interface ChannelWithdrawal {
   opcode: 19;
-  /** Release 0.2.0 uses the second form. */
+  /** Release 0.2.0 uses the second form of the payload, with outputs and a nonce. */
   payload: { channel_id: string; inputs: string[] } | { channel_id: string; outputs: Output[]; withdraw_nonce: number };
 }
 
@@ -57,7 +57,7 @@ interface Withdrawal {
   payload: { declaration_id: string; nonce: number; locked_note_id?: string; service_note_id?: string };
 }
 
-/** The stand-in's nullifier is the voucher of the block itself. */
+/** A claim of a leader's reward. The stand-in uses the block's voucher itself as the nullifier. */
 interface Claim {
   opcode: 48;
   payload: { rewards_root: string; voucher_nullifier: string; pk: string };

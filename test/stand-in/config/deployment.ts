@@ -309,7 +309,8 @@ export function genesisTime(block: Block): number {
   const [lengthBytes, timeBytes] = isSince("0.2.1") ? [1, 4] : [8, 8];
   const numberAt = (at: number, size: number) => Number(fromLittleEndian(bytes.subarray(at, at + size)));
   const start = lengthBytes + numberAt(0, lengthBytes);
-  // Bytes after the nonce are ignored, so numbers that are too wide are accepted and give a wrong time.
+  // The node ignores bytes after the nonce. So it accepts a genesis whose numbers are encoded too wide, and reads a
+  // wrong time from it.
   if (bytes.length < start + timeBytes + 32)
     throw new DecodeError("Invalid cryptarchia inscription: Decoding error: unexpected end of input");
   return numberAt(start, timeBytes) * 1_000;

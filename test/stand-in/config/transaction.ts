@@ -47,7 +47,10 @@ const outputs = bounded(output, 255);
 const channel_id = hex();
 export const deposit = struct({ channel_id, inputs, metadata: list(u8) });
 
-/** These are functions because tests change the version within one process. */
+/**
+ * The decoder for each opcode's payload. They are created by functions, because tests change the imitated version
+ * within one process.
+ */
 const PAYLOADS: Record<number, () => Decoder<unknown> | null> = {
   0: () => struct({ inputs, outputs }),
   16: () =>

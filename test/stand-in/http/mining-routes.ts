@@ -25,7 +25,10 @@ function claim(node: Node, request: Request) {
   return json({ tx_hash: hash });
 }
 
-/** Imitates only the routes' formats: the miner finds a ticket on each request, and the node's wallet pays. */
+/**
+ * Imitates only the formats of the mining routes: each request finds a winning ticket, and the node's wallet pays the
+ * reward.
+ */
 export const miningRoutes: Routes = {
   "PUT /pow/mining/start": () => switchTo(true),
   "PUT /pow/mining/stop": () => switchTo(false),

@@ -51,7 +51,7 @@ function pay(...[{ wallet }, payment, at]: [Node, Parameters<Node["wallet"]["pay
 async function transfer(node: Node, request: Request) {
   const body = readBody(request, TRANSFER);
   const at = ledgerAt(node, body.tip);
-  // Without a fee, such a payment needs no note, and so has no key to sign with.
+  // Without fees, a payment of 0 spends no note, so the wallet has no key to sign it with.
   if (body.amount === 0 && !chargesFees()) {
     const reason = 'KeyError(UnsupportedKey("Multi-key signature requires at least two keys."))';
     throw failure(500, `KMS API error: Failed to get multiple signature: ${reason}`);

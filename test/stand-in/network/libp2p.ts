@@ -14,7 +14,10 @@ const IDENTIFY = "/ipfs/id/1.0.0";
 const TARGET = "logos_blockchain_chain_network_service";
 const MAX_KNOWN = 5;
 
-/** Up to release 0.3.0, the deployment file has the names. Later ones derive them from the fork digest. */
+/**
+ * Returns the names of the libp2p protocols. Up to release 0.3.0, they are in the deployment file. Later releases
+ * derive them from the fork digest.
+ */
 function namesOf(deployment: Deployment) {
   const named = (name: string) => `/logos-blockchain/${fork.digest}/${name}`;
   if (!("network" in deployment))

@@ -67,14 +67,14 @@ function varint(value: number): number[] {
 
 export const delimited = (bytes: Buffer): Buffer => Buffer.concat([Buffer.from(varint(bytes.length)), bytes]);
 
-/** Encodes a field of a protocol buffer that has a length. */
+/** Encodes a length-delimited field of a protobuf message. */
 export const field = (number: number, bytes: Buffer) => Buffer.concat([Buffer.of(number * 8 + 2), delimited(bytes)]);
 
 export class Stream {
   readonly raw: Partial<RawStream>;
   private held = Buffer.alloc(0);
 
-  /** @param source a stream, or the bytes of a message that has parts with lengths */
+  /** @param source a stream, or a buffer with length-prefixed parts */
   constructor(source: RawStream | Buffer) {
     this.raw = Buffer.isBuffer(source) ? {} : source;
     if (Buffer.isBuffer(source)) this.held = Buffer.from(source);

@@ -17,7 +17,8 @@ export function followTimeServer({ time }: UserConfig, rules: Rules): void {
     if (reply.length < 48) return;
     const told = (at: number) =>
       (reply.readUInt32BE(at) - SECONDS_TO_1970 + reply.readUInt32BE(at + 4) / 2 ** 32) * 1_000;
-    // The reply repeats the request's time. There is no offset if the server's time lies between that time and now.
+    // The reply echoes the time at which the request was sent. The offset is 0 if the server's time lies between that
+    // time and now.
     const offset = Math.min(told(32) - reply.readDoubleBE(24), Math.max(0, told(40) - Date.now()));
     rules.offsetMs = Math.abs(offset) < LEAST_OFFSET_MS ? 0 : offset;
   });

@@ -23,7 +23,7 @@ export class Wire {
   private readonly unconfirmed = new Set<string>();
   private readonly incomplete = new Map<string, { parts: Buffer[]; missing: number; since: number }>();
 
-  /** Gets the datagrams that no stand-in has sent. */
+  /** Receives the datagrams that don't come from another stand-in node. */
   onForeign: (datagram: Buffer, from: Remote) => void = () => {};
 
   /** Resolves when the port is bound, and rejects if it is taken. */

@@ -1,7 +1,7 @@
 import { text, u64 } from "../crypto/bytes.ts";
 import type { Node } from "./node.ts";
 
-/** Encodes a field of a protobuf message that has a length: a text, or another message. */
+/** Encodes a length-delimited field of a protobuf message: a string, or a nested message. */
 function field(number: number, ...parts: Buffer[]): Buffer {
   const content = Buffer.concat(parts);
   const length: number[] = [];

@@ -121,7 +121,10 @@ export class Storage {
   }
 }
 
-/** Loses the bytes that the final block's epoch had used up to that block, as if the saved ledger lacked them. */
+/**
+ * Resets the count of bytes stored in the final block's epoch up to that block, as if the saved ledger lacked that
+ * count.
+ */
 function forgetBytes({ entries, final }: Chain): void {
   const { epoch, epochBytes, height } = final;
   for (const entry of entries.values())

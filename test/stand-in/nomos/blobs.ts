@@ -56,7 +56,10 @@ export class Blobs {
     return { share_idx: index, column, combined_column_proof: [] };
   }
 
-  /** Computes a blob's id by hashing one commitment per chunk. Each polynomial is its chunk at 1, and zero at -1. */
+  /**
+   * Computes a blob's id by hashing one KZG commitment per chunk. Each chunk's polynomial has the chunk as its value at
+   * 1, and zero at -1.
+   */
   #idOf(data: number[]): string {
     const file = readFileSync(this.#kzgFile);
     const [one, x] = [8, 104].map((at) => Point.fromBytes(file.subarray(at, at + 96)));

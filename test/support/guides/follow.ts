@@ -93,7 +93,8 @@ export async function followGuide(t: TestContext, page: string, reader: Reader):
       printed += result.stdout + result.stderr;
       // Nobody sees the exit code in a terminal that was closed.
       if (command.interruption?.signal === "SIGHUP" && printed.includes(command.interruption.prompt)) continue;
-      // `undisturbed` recognises an inconclusive run by the actual value of this assertion.
+      // Compare exit codes with assert.equal, because the helper `undisturbed` recognises an inconclusive run by the
+      // assertion's actual value.
       const expected = command.exitCodes.find((code) => code === result.code) ?? command.exitCodes[0];
       assert.equal(result.code, expected, `${at}: exit code ${result.code} from ${command.line}\n${printed}`);
     }

@@ -73,7 +73,7 @@ test("the other symptoms of a bug are counted in the terminal, and named on the 
   assert.match(folded ?? "", /^<details>/);
 });
 
-test("a symptom is judged separately if its bug is accepted or also in the old build, or if another shard saw it alone", () => {
+test("in a comparison, a bug's symptom is judged separately if the bug is accepted or also in the old build, or if another shard saw the symptom alone", () => {
   const own = outcomeWith([finding(1), TIP]);
   assert.equal(comparedVerdict({ ...own, accept: ["finding 1"] }).verdict, "inconclusive");
   assert.equal(

@@ -11,7 +11,7 @@ test("delays a restart by the node kind's minimum downtime, and cancels it at te
     time: 0,
     now: () => clock.time,
     async sleep(ms: number, signal?: AbortSignal) {
-      // Yield first, so that anything racing against this sleep wins.
+      // Yield to the event loop first, so that anything racing against this sleep wins.
       await macrotask();
       signal?.throwIfAborted();
       clock.time += ms;

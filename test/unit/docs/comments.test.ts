@@ -8,7 +8,8 @@ import { publicDeclarations, withoutComment } from "../../../scripts/generate/pu
 test("every public function, method and option has a comment", () => {
   const all = publicDeclarations();
   const names = all.flatMap(({ name, members }) => members.map((member) => `${name}.${member.name}`));
-  // The reference finds these members through a base class, an options type, a wait and a function's result.
+  // Spot-check members that the API reference can only find indirectly: through a base class, an options type, a
+  // matcher and a function's result.
   for (const name of ["ScenarioBuilder.without", "Flap.period", "ValueChecks.toBe", "DeployedCluster.runId"]) {
     assert.ok(names.includes(name), `the reference lacks ${name}`);
   }

@@ -14,7 +14,7 @@ test("the agreement check passes when nodes finalise the same blocks", () => {
   assert.equal(judgement.figures.highestFinal, 20);
 });
 
-test("the agreement check claims only the final height that all nodes have", () => {
+test("the agreement check reports agreement only up to the final height that all nodes have reached", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (let height = 2; height <= 30; height++) {
     recording.block(height, height <= 14 ? {} : { on: ["validator-0", "validator-2"] });

@@ -83,7 +83,7 @@ test("a node is reported if its role in Blend differs from its role in the ledge
   );
 });
 
-test("when a withdrawal leaves Blend with too few members, the other provider must stop serving too", () => {
+test("if a withdrawal leaves Blend with too few providers, the remaining provider must stop acting as a core node too", () => {
   const leaving = (epoch: number) =>
     ledger(epoch).map((one, i) => (i === 1 && epoch >= 2 ? { ...one, withdrawn: 4 } : one));
   assert.deepEqual(
@@ -126,7 +126,7 @@ test("a Blend withdrawal that had to be requested again fails the run, unless a 
   assert.deepEqual(kinds(ledger, isProvider, true, { dropsAt: 90 }), []);
 });
 
-test("a Blend provider that goes online while its tip is in an earlier epoch may miss the current epoch, but no later one", () => {
+test("a Blend provider that goes online with its tip in an earlier epoch needn't be a core node in the current epoch, but must be in later ones", () => {
   const slot = 3 * EPOCH_SLOTS + 5;
   const missing = (epoch: number, tip: number) =>
     kinds(ledger, (node, now) => isProvider(node) && (node !== "validator-0" || now !== epoch), false, {
@@ -157,7 +157,7 @@ test("missing activity proofs don't fail the run if short epochs make the lotter
   assert.deepEqual(ofProofs(kinds(allStop, untilEpoch(3))), []);
 });
 
-test("a Blend activity proof may be missing if the price of storage rose before the provider had a block of the epoch", () => {
+test("a Blend provider's activity proof may be missing if the storage price rose before the provider received the epoch's first block", () => {
   const found = (storageIn: (epoch: number) => number) => {
     const inSlot = (run: Recording, slot: number) => {
       // The nodes show the first blocks of each epoch late.
@@ -187,7 +187,7 @@ test("a burst of transactions excuses a lost Blend request only until the mempoo
   assert.deepEqual([found(30), found(79)], [["provider-request-lost validator-1"], []]);
 });
 
-test("a server error of the Blend route is recorded only once for a node that has long been online", async () => {
+test("a server error of GET /blend/info is recorded once, and only if the node has been online for a while", async () => {
   const erredWith = async (onlineAt: number) => {
     const run = new Recording(planOf({ validators: 1, executors: 0 }, { consensus, chain })).boot();
     run.at(onlineAt, "node.online", { node: "validator-0", start: 1 });

@@ -74,7 +74,7 @@ test("a stream of new blocks may not give a block before its parent", () => {
   assert.deepEqual(found(streamed(opened(FORK), "b1", "b2", "r3", late)), ["order r3"]);
 });
 
-test("a stream of new blocks may skip blocks only if a whole backlog follows the gap", () => {
+test("a stream of new blocks may skip blocks only if its client has fallen so far behind that a full backlog follows the gap", () => {
   const chain = Array.from({ length: 30 }, (_, i) => `b${i + 1}`);
   const caughtUpAt = (t: number) =>
     found(

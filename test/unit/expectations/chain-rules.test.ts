@@ -155,7 +155,7 @@ test("a starved machine explains a tip that is slightly ahead of the clock, but 
   assert.deepEqual([isExplained(38_000, 95), isExplained(38_000, 1), isExplained(35_000, 95)], [true, false, false]);
 });
 
-test("a block counts as streamed before finality only if a later request to the node returned an older final block", () => {
+test("a node is blamed for streaming a block as final too early only if it answered a later request with an older final block", () => {
   const reported = (more: object) => {
     const run = grown(begun(), [1, 2]).at(5_000, "finals.streamed", { node, start, height: 1, block: "b1" });
     const report = { node, tip: "b2", height: 2, slot: 2, lib: "genesis", libHeight: 0, ...more };
@@ -164,7 +164,7 @@ test("a block counts as streamed before finality only if a later request to the 
   assert.deepEqual([reported({}), reported({ askedAt: 4_900 })], [["final-stream-early"], []]);
 });
 
-test("a report of a gap in the final-block stream says if the blocks became final as the node went online", () => {
+test("a violation for a gap in the stream of final blocks records whether those blocks became final just as the node went online", () => {
   const gapAfter = (streamed: readonly number[]) => {
     const run = begun({ bootstraps: true });
     for (const height of [1, 2, 3, 4]) run.block(height, { on: ["validator-1"] });
@@ -205,7 +205,7 @@ test("HTTP status 500 from a node gives a warning, unless the node was about to 
   assert.equal(judge(restarted(run, 3_100)).warnings, undefined);
 });
 
-/** Judges blocks that are given as slot, use, and the prices after them. */
+/** Judges a chain whose blocks are each given as their slot, their resource use, and the two prices after them. */
 function priced(
   ...blocks: readonly (readonly [slot: number, use: number | null, execution: number, storage: number])[]
 ) {
@@ -248,7 +248,10 @@ test("if nodes report different gas prices, the check names the restarted node, 
   assert.deepEqual(found, [["prices-differ", node, true]]);
 });
 
-/** Judges a chain with one block and one uncle in the counted slots of epoch 0, where four are expected. */
+/**
+ * Judges a node's stake estimates for a chain with one block and one uncle in the slots of epoch 0 that count for the
+ * estimate, where four blocks are expected.
+ */
 function estimated(...estimates: readonly Estimate[]) {
   const run = grown(begun({ epochs }), [3, 9, 11]);
   run.at(23_000, "block.used", { block: "b1", gas: 0, bytes: 0, uncleSlots: [2] });
@@ -318,7 +321,7 @@ test("the runner's reconnections are counted, and one that no fault explains is 
   assert.deepEqual([dialled(5_000).warnings, dialled(90_000).warnings?.[0]?.kind], [undefined, "connection-lost"]);
 });
 
-test("a wallet that lags behind its node is a known bug while the tip moves, and a warning otherwise", () => {
+test("a wallet that lags behind its node counts as a known bug while new blocks are arriving, and gives a warning otherwise", () => {
   const behind = (t: number) => {
     const run = grown(begun(), [1, 2]).at(t, "wallet.behind", { node }).at(t, "wallet.behind", { node });
     const { known = [], warnings = [] } = chainRules.judge({ ...run.evidence(), knownFaults: LOGOS_KNOWN_FAULTS }, {});
@@ -328,7 +331,7 @@ test("a wallet that lags behind its node is a known bug while the tip moves, and
 });
 
 test("a chain doesn't count as stalled if it grew while the runner was still reading earlier blocks", () => {
-  /** Returns true if the rule is broken by a node that shows its first block, and then only its 200th. */
+  /** Returns true if the chain counts as stalled when a node reports its first block, and next its 200th. */
   const gapped = (late: { askedAt?: number; machine?: string }, slotOf = (height: number) => height) => {
     const run = begun().opened(0, 0);
     if (late.machine) run.at(200, "node.started", { node, start, handle: "pod", by: "run", machine: late.machine });

@@ -47,7 +47,7 @@ test("a stall of the host excuses a node's slow shutdown only if the two overlap
   assert.equal(judge({ outcome: "crashed", code: 70 }, 59_000).outcome, "failed");
 });
 
-test("a node that doesn't stop has the known bug of the prover only if proofs are slow, and not every stop hangs", () => {
+test("a node that hangs at shutdown counts as the prover's known bug only if proofs are slow and some other shutdown succeeded", () => {
   const isKnown = (proofMs: number, other: Partial<EventData<"node.stopped">> = {}) => {
     const recording = new Recording(planOf({ validators: 2, executors: 0 })).boot().opened(1, 0);
     recording.at(2_000, "proof.timed", { ms: proofMs });

@@ -5,7 +5,10 @@ import { planOf, Recording } from "../../support/recording.ts";
 
 const node = "validator-0";
 
-/** The node accepts a child at `acceptedAt`, and makes block 3 in the slot that begins at 10 s. */
+/**
+ * Returns true if the leader is blamed for omitting a transaction that depends on another. The node accepts that
+ * transaction at `acceptedAt`, and makes block 3 in the slot that begins at 10 s.
+ */
 function isLeftOut({
   acceptedAt = 9_000,
   inSecond = [] as string[],
@@ -41,7 +44,7 @@ test("a leader fails if its next block lacks a valid transaction that it has acc
   ]);
 });
 
-test("a leader may omit a transaction that came late, lacked a parent or room, or predates its previous block", () => {
+test("a leader may omit a transaction if it arrived late, if its parent is missing, if the block is full, or if it arrived before the leader's previous block", () => {
   const full = ["parent", ...Array.from({ length: 1_023 }, (_, n) => `other${n}`)];
   const cases = [{ acceptedAt: 10_050 }, { inThird: [] }, { inThird: full }, { acceptedAt: 7_100, ledBetween: true }];
   assert.deepEqual(cases.map(isLeftOut), [false, false, false, false]);
@@ -51,7 +54,7 @@ test("a leader isn't blamed for omitting a transaction if its clock started the 
   assert.deepEqual([{ acceptedAt: 9_700 }, { acceptedAt: 9_400, at: 9_350 }].map(isLeftOut), [false, false]);
 });
 
-test("without a leader's log, an omitted transaction is blamed on it only if it can't have lost an earlier block in a tie", () => {
+test("without its log, a leader is blamed for omitting a transaction only if it can't have put the transaction into an earlier block that lost a tie", () => {
   const cases = [false, true].map((hasSecond) => ({ isLogged: false, hasSecond }));
   assert.deepEqual(cases.map(isLeftOut), [true, false]);
 });

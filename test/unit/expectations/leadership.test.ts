@@ -23,7 +23,7 @@ function afterLastSlots(idle: number, fault?: string) {
   return leadership.judge(run.closed(80, 80).evidence(), {}).violations?.[0];
 }
 
-test("CPU starvation can excuse a node's short gap in leading at the end of a run, but not a long one", () => {
+test("CPU starvation can excuse a node that makes no blocks for a short time at the end of a run, but not for a long time", () => {
   const [short, long] = [12, 40].map((idle) => afterLastSlots(idle));
   assert.deepEqual([short?.kind, long?.kind], ["stopped-leading", "stopped-leading"]);
   assert.deepEqual([typeof short?.lateSinceMs, typeof long?.lateSinceMs], ["number", "undefined"]);

@@ -110,7 +110,7 @@ test("the liveness check is inconclusive when the lower blocks of the chain were
   assert.match(judgement.summary, /from height 2 to 19 were not seen/);
 });
 
-test("the liveness check prolongs a run in which a step or a request took stake offline without a fault", () => {
+test("the liveness check extends a run if nodes were stopped by a step or a request instead of by a fault", () => {
   const prolongs = (stopped: readonly string[]) => {
     const recording = new Recording(plan).boot().block(1).opened(2, 1);
     for (const node of stopped) recording.at(4_100, "node.ended", { node, start: 1, expected: true, why: "as asked" });

@@ -93,7 +93,7 @@ const lacks = (second: number, bytes: string) =>
     `Failed to reconstruct block from proposal: UnresolvedReference { index: 0, prefix: TxHashPrefix([${bytes}]) }`,
   );
 
-test("a block that can't be rebuilt is the known bug only if the node's own chain has the missing transaction", () => {
+test("a logged failure to reconstruct a block counts as the known bug only if the missing transaction is in the node's own chain", () => {
   const before = (recording: Recording) => recording.block(1, { slot: 0, on: ["validator-0"], txs: ["fb0985aa"] });
   const logs = [[lacks(20, "251, 9, 133"), lacks(21, "251, 9, 134")], [lacks(20, "251, 9, 133")]];
   const { known, warnings = [] } = judge(logs, { before, knownFaults: LOGOS_KNOWN_FAULTS });
@@ -107,7 +107,7 @@ test("a block that can't be rebuilt is the known bug only if the node's own chai
   );
 });
 
-test("a missing-transaction error is excused only if the node was cut off from the sender at the time", () => {
+test("a logged error about a block's missing transaction is excused only if the node was cut off from the transaction's sender at the time", () => {
   const cuts = [0, 1].map((to) => ({ from: "validator-2", to: `validator-${to}`, loss: 1, delayMs: 0, jitterMs: 0 }));
   const before = (recording: Recording) =>
     recording
@@ -175,7 +175,7 @@ test("a log line that only quotes a panic doesn't count as a panic", () => {
   assert.equal(judge([[line(5, quote, "INFO"), line(6, quote)]]).outcome, "passed");
 });
 
-test("in a run of an earlier version, a panic is excused only in the node start that a step expected to fail", () => {
+test("when a run of an earlier version is rechecked, a panic is excused only during the node start that a step expected to fail", () => {
   const before = (recording: Recording) =>
     recording.at(8_000, "node.ended", { node: "validator-0", start: 1, expected: true, why: "", allowed: true });
   assert.equal(judge([[panic(7)]], { before }).outcome, "passed");
@@ -406,7 +406,7 @@ test("a routine error gives a warning if one node logs it far more often than th
   assert.deepEqual([warned([20, 50, 0]), warned([0, 5, 0]), warned([2, 50, 0], true)], [[], [], []]);
 });
 
-test("a usual error of one node doesn't stand out if the other nodes log it in other words", () => {
+test("in a network of two builds, one node's routine error isn't reported as frequent if the other nodes log it in different words", () => {
   const often = (text: string) => Array.from({ length: 50 }, () => line(70, text));
   const logs = [
     often("no answer: 500"),

@@ -52,7 +52,7 @@ test("the no-contradiction check is inconclusive when no node reported its chain
   assert.equal(judge(new Recording(plan).boot()).outcome, "inconclusive");
 });
 
-test("the no-contradiction check excuses two blocks for one slot only after both a clock fault and a wipe", () => {
+test("the no-contradiction check excuses a leader's two blocks for one slot only if its clock was shifted and its disk wiped beforehand", () => {
   const twice = (recording: Recording) =>
     recording
       .block(11, { slot: 11, leader: "validator-1" })

@@ -53,7 +53,7 @@ test("the known bug in transaction lookups is recognised by its request and stat
   assert.deepEqual(judge({ ...lookup, status: 503 }).found, ["status-5xx"]);
 });
 
-test("the known bug of dialling doesn't cover a request that names no address", () => {
+test("the known bug in POST /network/dial_peer doesn't excuse a timeout for a request without a valid address", () => {
   const dial = { route: "POST /network/dial_peer", status: 408 };
   assert.deepEqual(judge(dial).found, ["dial-nobody"]);
   assert.deepEqual(judge({ ...dial, field: "addr", oddity: "long" }).found, ["no-answer"]);

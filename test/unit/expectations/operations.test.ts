@@ -41,7 +41,7 @@ test("slow links excuse a refused transaction only on nodes that check transacti
   assert.deepEqual([during("delay", "reference"), during("pause", "logos")], [[], []]);
 });
 
-test("a node may refuse a transaction that comes before the one that it depends on, but only once", () => {
+test("a node may refuse a transaction that arrives before the transaction that it depends on, but not when it is offered again", () => {
   const refusal = { tx: "t", node, answer: "refused", status: 400, said: "unknown input" } as const;
   const once = () =>
     begun()
@@ -86,7 +86,7 @@ test("a kind of operation that never succeeds at one node is a warning with that
   assert.deepEqual(after(refused, begun().at(9_000, "fault.started", fault("pause"))), []);
 });
 
-/** Returns a run in which the first node makes each block, and asks for three claims in its second epoch. */
+/** Returns a run in which the first node makes every block, and claims its reward three times in the second epoch. */
 function claiming(answer: (attempt: number) => Omit<EventData<"operation.claimed">, "n" | "node">): Recording {
   const chain = { epoch: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 } };
   const consensus = { slotMs: 2_000, k: 2, f: 0.5, tieBreak: "first-seen" } as const;
@@ -105,7 +105,7 @@ function claiming(answer: (attempt: number) => Omit<EventData<"operation.claimed
   });
 }
 
-test("a leader of an earlier epoch fails if it has no reward to claim, unless it was wiped or gives another reason", () => {
+test("the operations check fails if a node that made blocks in an earlier epoch says that it has no reward, unless the node was wiped", () => {
   const none = () => ({ answer: "early", said: "none", hasNoReward: true }) as const;
   assert.deepEqual(violations(claiming(none)), ["reward-lost"]);
   assert.deepEqual(violations(claiming(none).at(10_000, "node.wiped", { node })), []);
@@ -118,7 +118,7 @@ test("a leader fails if its own blocks include none of its three reward claims",
   assert.deepEqual(violations(lost().block(31, { txs: ["claim-25"] })), []);
 });
 
-test("a mempool must survive an orderly restart, unless its own node has put the transactions in a block, but needn't survive a kill", () => {
+test("a node must keep its pending transactions across a clean restart unless it has put them in a block, but may lose them in a kill", () => {
   const after = ({ isKept = false, signal = null as string | null, ledAt = 2_000 }) => {
     const run = begun().at(ledAt, "block.proposed", { node, block: "b1", at: ledAt });
     run.at(21_000, "node.ended", { node, start: 1, expected: true, why: "asked", signal });

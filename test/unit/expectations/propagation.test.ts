@@ -63,7 +63,7 @@ test("the propagation check fails a node whose proposed blocks are never seen", 
   assert.match(judge(record({ before })).summary, /^only 0 of the 12 blocks of validator-2 /);
 });
 
-test("the propagation check lets a node lose every tie, and a few other blocks", () => {
+test("the propagation check tolerates a node whose blocks lose every tie between forks, or that loses a few other blocks", () => {
   for (const story of [
     { earlier: 0, blocks: 100 },
     { earlier: 1, blocks: 100 },
@@ -246,7 +246,7 @@ test("blocks lost after a quick restart are reported, and are a known bug only i
   assert.deepEqual(judged(false), ["passed", "unheard-after-restart"]);
 });
 
-test("a node's lost blocks are a known gossip bug only if all its peers restarted quickly and their blocks come late", () => {
+test("a node's lost blocks count as the known gossip bug only if all its peers restarted quickly and their blocks reach it late", () => {
   const node = "validator-2";
   const judged = (peer: string, downMs: number, hearsUntilHeight: number, joinsAt?: number) => {
     const recording = new Recording(plan).boot().opened(2, 0);

@@ -31,7 +31,7 @@ function judgeIn(plan: typeof PLAN, data: readonly object[]) {
   return [judgement.outcome, ...(judgement.violations ?? []).map(({ kind }) => kind)].join(" ");
 }
 
-test("a node counts as skipping a rule only if it reaches the proof check for a block whose other flaw it should log first", () => {
+test("a node's log shows that it skipped a block rule only if the node logged another invalid block's flaw before checking that block's proof", () => {
   const skipped = tried({ outcome: "rule-skipped", isFromLog: true });
   assert.equal(judge(skipped, tried({ case: "false-leader-proof" })), "inconclusive");
   assert.equal(judge(skipped, tried({ case: "slot-of-parent", isFromLog: true })), "failed rule-skipped");
@@ -56,7 +56,7 @@ test("a block of an embedded node fails the run if its header names no node", ()
   assert.equal(judge(tried({}), seen("a", node), seen("b")), "failed foreign-block");
 });
 
-test("a real node's block counts as made outside the network only if its header shows that, not if a log line is missing", () => {
+test("a block counts as made by an outsider only if its header shows that, and not just because no real node logged proposing it", () => {
   const onReal = (...data: readonly object[]) => judgeIn({ ...PLAN, nodeKind: "logos" }, [tried({}), ...data]);
   const logged = (block: string) => ({ type: "block.proposed", node, block });
   assert.equal(onReal(seen("a", node), logged("a"), seen("b")), "passed");

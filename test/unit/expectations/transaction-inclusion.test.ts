@@ -103,7 +103,7 @@ test("the transaction-inclusion check counts a transaction as refused only if ev
   assert.equal(judge(closed(recording, 14, 40), { maxRefusedPercent: 2 }).outcome, "passed");
 });
 
-test("sends that found no free wallet make the inclusion check inconclusive, unless a fault delayed them", () => {
+test("the transaction-inclusion check is inconclusive if transactions went unsent for lack of a free wallet, unless a fault caused that", () => {
   const outcome = (hasFault: boolean) => {
     const recording = send(opened(), 0, 97);
     const fault = { fault: "chaos 1", kind: "restart", target: "validator-0", targets: ["validator-0"] };

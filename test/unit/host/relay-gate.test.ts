@@ -134,7 +134,7 @@ test("a closed TCP client's data neither crosses a cut link nor counts as the cu
   const nodes = ["a", "b"].map((name) => ({ name, source: { host: HOST, port: 1 }, ends: {} }));
   const gated = nodes.map((node) => (node.name === "b" ? { ...node, gates: { host: GATE, ports: [port] } } : node));
   await relay.open({ seed: "gate", runId: "no-such-run", nodes: gated });
-  // The relay can't look at the socket before the shell has ended.
+  // Send synchronously, so that the sender's socket is already closed when the relay looks it up.
   const sendOnce = (protocol: string, text: string) =>
     execFileSync("bash", ["-c", `echo ${text} > /dev/${protocol}/${GATE}/${port}`]);
   relay.set({ links: [CUT], clockOffsetsMs: {} });

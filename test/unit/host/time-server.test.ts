@@ -20,7 +20,7 @@ test("the SNTP server replies with this machine's time and ignores invalid reque
   request.write("sent now", 40, "latin1");
   const before = Date.now();
   client.send("too short", Number(port), host);
-  client.send(Buffer.alloc(48, (4 << 3) | 4), Number(port), host); // A server's reply.
+  client.send(Buffer.alloc(48, (4 << 3) | 4), Number(port), host); // This packet is a server's reply, which must be ignored.
   client.send(request, Number(port), host);
   const [answer] = (await once(client, "message", { signal: AbortSignal.timeout(30_000) })) as [Buffer];
   const after = Date.now();

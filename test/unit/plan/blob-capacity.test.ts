@@ -63,7 +63,7 @@ test("at the forecast channel capacity, at most 5 % of simulated runs miss too m
   }
 });
 
-test("forecasts 2 to 3 blobs per block for one channel in a 90 s run, and one in 14 s if nodes wait for blocks", () => {
+test("the forecast for one channel in a 90 s run is 2 to 3 blobs per block, or one blob in 14 s if each must wait for a block", () => {
   const one = { channels: 1, headroomPercent: 0, pipeline: 4 };
   const rate = sustainableBlobRate(one, { p: 0.9, slots: 45, slotMs: 2_000, predictableIds: true });
   assert.ok(rate >= 2 && rate < 3, String(rate));

@@ -429,7 +429,7 @@ test("disk wipes cause a warning only if they destroy too many shares to recover
   assert.deepEqual(warnings(4, 50), []);
 });
 
-test("warns of wipes that destroy the only copies of shares that were sent during an earlier fault", () => {
+test("planning warns if disk wipes may destroy the only copies of blob shares, because an earlier fault kept them from their other holders", () => {
   const warnings = (at: "5s" | "60s") => {
     const faults = (c: ChaosBuilder) =>
       c

@@ -74,7 +74,7 @@ test("real nodes with faults get spare wallets, because a fault holds up transac
   assert.deepEqual(changes(written, LOGOS), { "transactions.users": [20, 60] });
 });
 
-test("planning lowers only those start and end rates of traffic stages that are too high for the nodes", () => {
+test("planning lowers only those rates of a multi-stage traffic schedule that are too high for the nodes", () => {
   const stages = [
     { for: "1m", rate: 1 },
     { for: "1m", rate: 1, to: 20 },

@@ -8,7 +8,7 @@ import { resolve } from "../../../lib/plan/resolve.ts";
 import { registry, STANDING_CHECKS } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";
 
-/** A hint names the plan's own expectations first. */
+/** The checks that have metrics, in the order in which a hint lists them: those that every plan has come first. */
 const WITH_METRICS = [...new Set([...STANDING_CHECKS, ...BUILT_IN_EXPECTATIONS.keys()])].filter(
   (name) => name !== "thresholds",
 );

@@ -57,7 +57,7 @@ test("with five seeds for each build, a 20 % slower median is a regression, and 
     ).length;
   assert.equal(count(1_200, 0.06), 200);
   assert.equal(count(1_000, 0.06), 0);
-  // The means of such runs often differ by more than the tolerance.
+  // With this much noise, the means often differ by more than the tolerance, yet regressions must rarely be reported.
   assert.ok(count(1_000, 0.6) <= 2);
 });
 
@@ -94,7 +94,7 @@ test("a regression is detected even if the new runs are erratic or lack the figu
   );
 });
 
-test("a p99 that rises by one slot isn't a regression, even if the five baseline seeds happen to agree", () => {
+test("a p99 latency that rises by one slot isn't a regression, even if the five baseline runs happen to have nearly equal values", () => {
   const p99 = (seed: string, values: number[]) => runs(seed, values, PLAN, { ...P50, id: "p99" });
   const before = p99("a", [4_123, 4_139, 4_090, 4_150, 4_110]);
   const against = (values: number[]) => outcomeOf(compareRuns(before, p99("b", values), { p99: 10 }));

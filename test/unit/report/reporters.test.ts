@@ -127,7 +127,7 @@ test("progress shows the time that is left for the whole run", async () => {
   assert.match(await driving("plain")(10_100), /drive: about 1m10s left; /);
 });
 
-test("progress shows the current step and no time left, and a log has one line for each step", async () => {
+test("the progress display shows the current step instead of the remaining time, and the plain log has one line for each step", async () => {
   const workloads = [{ kind: "steps", name: "steps", options: {}, custom: false }];
   const events = [
     event(0, "step.started", { step: 1, title: "restart validator-1", nodes: ["validator-1"] }),

@@ -24,7 +24,7 @@ function hasRelays(deployer: string, chain: Chain): boolean {
   return allowed.includes("link.partition");
 }
 
-test("the up command puts real nodes behind relays, unless relays conflict with the scenario's settings", () => {
+test("the up command routes real nodes' traffic through link relays, unless relays conflict with the scenario's settings", () => {
   assert.deepEqual([hasRelays("local", {}), hasRelays("k8s", {})], [true, true]);
   assert.equal(hasRelays("local", { publicNetwork: true }), true);
   assert.equal(hasRelays("local", { settings: { peerSearch: "10s" } }), false);

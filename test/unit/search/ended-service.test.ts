@@ -14,7 +14,7 @@ function failure(expectation: string, trace: Script, restartedAt = 300_000): Fai
   };
 }
 
-test("the end of a node's internal service explains the node's unanswered requests until it restarts", () => {
+test("a search attributes a node's unanswered requests to the exit of one of its internal services, until the node restarts", () => {
   const ended = failure("log-errors", { atMs: 320_000, endsService: true });
   const findings = (later: Failure, first = ended) => bundlesOf([first, later]).length;
   const unanswered = { atMs: 400_000, rule: "no-answer" };

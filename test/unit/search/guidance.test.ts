@@ -55,7 +55,7 @@ test("an operation counts as covered only if a block has its transaction, and a 
   assert.deepEqual(rules, { "chain-rules": true, "slots-rise": true, "bootstraps-last": false, ledger: false });
 });
 
-test("an anomaly's longer rerun repeats only the faults and actions that came just before the anomaly", () => {
+test("to make an anomaly recur, a longer rerun repeats only the faults and actions that came just before the anomaly", () => {
   const more = withMoreBefore(having("restart", "pause"), [100_000], planner);
   assert.deepEqual(
     faultsOf(more).map(({ kind }) => kind),
@@ -67,7 +67,7 @@ test("an anomaly's longer rerun repeats only the faults and actions that came ju
   );
 });
 
-test("a search suspects the faults and workloads that keep ending trials early, and later trials can clear them", () => {
+test("a search blames the faults and workloads of trials that keep ending early, until later trials with them run to the end", () => {
   const triggers = new Triggers();
   const suspects = () => triggers.suspects.map(partText);
   triggers.add(having("kill", "pause"), true);

@@ -29,7 +29,7 @@ const space = spaceOf(documentOf(calm.plan, undefined, registry), calm, {}, true
 const draw = (...mix: string[]) => drawScenario(space, { family: "1", trial: "1" }, planner, mix).document;
 
 test("every kind of fault has a search theme, and themes refer only to existing themes, dependencies first", () => {
-  // The theme of providers places its own faults.
+  // The theme for Blend providers schedules the faults `declare` and `withdraw` itself, so it doesn't list them.
   const drawn: readonly string[] = [...THEMES.flatMap(({ faults = [] }) => faults), "declare", "withdraw"];
   assert.deepEqual(
     Object.keys(FAULT_KINDS).filter((kind) => !drawn.includes(kind)),
@@ -173,7 +173,8 @@ test("an upgrade within a trial on logos nodes leaves time for its rollback", ()
   const job = new Scenarios(inRealTime, builds, logos).upgradeWithin(short)?.jobFor("mixed", 1);
   assert.equal(job?.type, "document");
   const { plan } = logos.resolve({ ...job.document, programs: [builds.old, builds.new] });
-  // The drive was computed for the written pause, so a longer one would push the rollback past its end.
+  // The run's duration was computed for the scenario's own pause between upgrades, so planning must not lengthen that
+  // pause: the rollback would come too late.
   assert.deepEqual(chaosOf(plan).faults, chaosOf(job.document).faults);
 });
 

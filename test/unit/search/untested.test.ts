@@ -11,7 +11,10 @@ const written = scenario("calm")
   .build();
 const { plan, customs } = plannerOf(written).resolve(written.document);
 
-/** Returns the untested operation types after these trials. Each has a configuration probe's outcome and warnings. */
+/**
+ * Returns the types of operation that stay untested after these trials. Each trial gives its warnings, and the outcome
+ * of probing whether the node accepts a channel configuration.
+ */
 function untestedAfter(...trials: (readonly [outcome: string | null, warnings: readonly Violation[]])[]) {
   const totals = new CoverageTotals();
   for (const [outcome, warnings] of trials) {
@@ -38,7 +41,7 @@ test("a refused type of operation counts as tested only once a trial has seen it
   assert.deepEqual(untestedAfter(refused, ["taken", []]), []);
 });
 
-test("an operation that a node can't parse stays untested in a search without probes", () => {
+test("a type of operation that a node can't parse is reported as untested, even if no trial has probed whether the node accepts it", () => {
   const unread = { kind: "unknown-form", text: "", fields: { operation: "configuration" } };
   assert.deepEqual(untestedAfter([null, [unread]]), ["configuration"]);
 });

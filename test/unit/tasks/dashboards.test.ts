@@ -20,6 +20,7 @@ test("each graph uses the name that its metric has on each kind of node", () => 
 
 test("every metric of the embedded node has a graph, except one that means something else on real nodes", () => {
   const without = METRIC_NAMES.filter((name) => !GRAPHS.some(({ names }) => names.embedded === name));
-  // Real nodes add up all values of this metric. For embedded nodes, mempool_transactions_pending shows the same.
+  // This metric has no graph because real nodes add up all its values. For embedded nodes, mempool_transactions_pending
+  // shows the same information.
   assert.deepEqual(without, ["tx_mempool_pending_items"]);
 });

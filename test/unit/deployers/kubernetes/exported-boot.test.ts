@@ -12,7 +12,7 @@ test("any text can be restored from a shared base text and a diff against it", (
   );
 });
 
-test("the difference between two nodes' files doesn't grow with their genesis", () => {
+test("the diff between two exported nodes' configuration files doesn't grow with the size of their genesis", () => {
   const notes = Array.from({ length: 2_000 }, (_, pk) => ({ value: 1, pk }));
   const fileOf = (name: string) => JSON.stringify({ name, notes, again: name });
   assert.ok(JSON.stringify(differenceFrom(fileOf("a"))(fileOf("b"))).length < 100);

@@ -30,7 +30,7 @@ function recorded(proofMs: number, busy: readonly [from: number, to: number], an
   return { events, history: foldHistory({ plan, events, occupancy }) };
 }
 
-test("a gap between blocks is attributed to busy provers before chance", () => {
+test("the diagnosis attributes a gap between blocks to nodes that were busy computing proofs, rather than to chance", () => {
   const [gap] = recorded(900, [11, 14]).history.gaps;
   assert.equal(
     gap?.text,
@@ -44,7 +44,7 @@ test("a gap between blocks is attributed to chance if the provers were busy at a
   assert.equal(recorded(20, [11, 14]).history.gaps[0]?.cause, "chance");
 });
 
-test("an empty slot is attributed to the prover if it began before the previous block's proof was ready", () => {
+test("an empty slot is attributed to slow proving if the slot began before the previous block's proof was ready", () => {
   const causes = recorded(2_100, [0, 0]).history.gaps[0]?.blames.map(({ cause }) => cause);
   assert.deepEqual(causes, ["prover", "chance", "chance", "chance"]);
 });
@@ -77,7 +77,7 @@ test("a proof that takes longer than a slot is reported as a problem even withou
   assert.match(foldMachineTrouble(recorded(2_100, [0, 0]).events)[0] ?? "", /no block is ready within its slot of 2s/);
 });
 
-test("traffic is reduced until its proofs take half of the nodes' time, or all proofs half of the cores", () => {
+test("the transaction rate is reduced until proving takes at most half of each node's time and half of the machine's cores", () => {
   const demand = { proofMs: 1_000, txsPerMs: 0.004, blocksPerMs: 0.0002, nodes: 4 };
   assert.deepEqual(shareCarried({ ...demand, cores: undefined }), { share: 0.5, of: "each node's time" });
   assert.deepEqual(shareCarried({ ...demand, cores: 2 }), { share: 0.2, of: "this machine's 2 cores" });
@@ -104,7 +104,7 @@ test("a node isn't blamed for missing slots that began while it computed a proof
   assert.deepEqual([outcomeWith(1_900), outcomeWith(20)], ["passed", "failed"]);
 });
 
-test("a node counts as busy for the duration of an operation's proofs, however late its answer came", () => {
+test("a node counts as busy only for the time that an operation's proofs take, however late its response came", () => {
   const run = new Recording(planOf({ validators: 2, executors: 0 })).boot();
   run.at(200, "proof.timed", { ms: 500, cores: 8 }).opened(1, 0);
   run.at(9_000, "operation.proved", { node: "validator-1", proofs: 2 });

@@ -124,7 +124,7 @@ export function simulate(
       id[blocks] = random.float();
       blocks += 1;
     }
-    // A slow network loses whole slots, so that its chain grows slower by exactly this factor.
+    // To slow the chain down by exactly the factor `speed`, drop all blocks of randomly chosen slots.
     if (speed < 1 && random.float() >= speed) blocks = first;
     if (blocks > first) occupied += 1;
     if (blocks > first + 1) contested += 1;

@@ -133,7 +133,7 @@ test("binomial tails stay exact for tiny probabilities and large numbers", () =>
 });
 
 test("exact confidence intervals match the published ones", () => {
-  // Rule of three, exactly: 1 - 0.025^(1/n) for no success in n.
+  // The exact form of the rule of three: with no success in n trials, the upper limit is 1 - 0.025^(1/n).
   close(clopperPearson(0, 2_000, 0.95).high, 1 - 0.025 ** (1 / 2_000), 1e-9);
   assert.equal(clopperPearson(0, 2_000, 0.95).low, 0);
   assert.equal(clopperPearson(10, 10, 0.95).high, 1);

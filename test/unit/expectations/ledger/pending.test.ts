@@ -22,7 +22,7 @@ async function pendingAfter(blocks: (run: Recording) => unknown) {
   return doubts.map(({ finding }) => finding.fields["after"]);
 }
 
-test("a fork excuses an included transaction that is still pending only if the node may have switched branches", async () => {
+test("a transaction that is in a block but still pending is excused by a fork only if the node may have switched branches", async () => {
   const rivals = (own: string, rival: string) => (run: Recording) =>
     run.block(1, { txs: ["tx"], on: [own] }).block(1, { branch: "r", on: [rival] });
   assert.deepEqual(await pendingAfter(rivals(OTHER, NODE)), ["fork"]);

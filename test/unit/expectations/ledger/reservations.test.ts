@@ -25,7 +25,7 @@ test("a wallet may reuse a reserved note only after a restart, or once its reser
     assert.deepEqual(again(changes), [], JSON.stringify(changes));
 });
 
-test("blocks of two branches show that a node has paid twice with one note", () => {
+test("the ledger check detects that a node's wallet paid twice with one note, even if the payments are on different branches", () => {
   const spending = (id: string): DecodedTx => ({
     id,
     operations: [{ type: "transfer", inputs: ["note"], outputs: [] }],

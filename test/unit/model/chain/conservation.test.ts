@@ -82,6 +82,6 @@ test("the ledger conserves value and stake, and a note can be spent only once an
     }),
     { numRuns: 60, seed: 7 },
   );
-  // A ledger that refuses everything would also pass.
+  // Both outcomes must be common, because a ledger that refuses everything would also satisfy the property.
   assert.ok(accepted > 50 && refused > 50, `${accepted} accepted, ${refused} refused`);
 });

@@ -59,7 +59,7 @@ test("a genesis with 50 nodes and 1,000 wallets survives a JSON round trip", () 
   const text = JSON.stringify(genesisToJson(big.genesis));
   assert.ok(text.length < 256 * 1_024, `${text.length} characters`);
   assert.deepEqual(genesisFromJson(JSON.parse(text)), big.genesis);
-  // If the count wrapped, 256 more or fewer outputs would give the same network.
+  // If the number of outputs wrapped around at 256, this network with 256 fewer wallets would get the same id.
   assert.notEqual(network("big", 50, 744).genesis.id, big.genesis.id);
 });
 

@@ -165,7 +165,7 @@ test("Ed25519 matches test vector 2 of RFC 8032, and invalid signatures are refu
   assert.equal(verifySignature(signer.key, Uint8Array.of(0x73), signature), false);
   assert.equal(verifySignature(channelSigner().key, message, signature), false);
   assert.equal(verifySignature(signer.key, message, signature.subarray(1)), false);
-  // With the identity as key, R = s B would be valid for any message.
+  // With the identity point as public key, the forged signature (R = s * B, s) would be valid for any message.
   const forged = concatBytes(hexToBytes(`58${"66".repeat(31)}`), Uint8Array.of(1, ...new Uint8Array(31)));
   assert.equal(verifySignature(`01${"00".repeat(31)}`, message, forged), false);
   assert.equal(isSoundKey(ZERO_ID), false);

@@ -42,7 +42,7 @@ test("a check stays failed if host problems leave even one of its violations une
   assert.equal(outcome(late(95, 115), late(150, 170)), "failed");
 });
 
-test("exceeding the allowed number of violations is excused if host problems explain the excess", () => {
+test("a check that exceeds its allowed number of violations is excused if host problems explain the excess", () => {
   const cases = [late(150, 170), late(95, 115), late(200, 210)];
   const isExcused = (allowed: number) => excuses.explains(excuses.decisive(cases, allowed) ?? {});
   assert.deepEqual([1, 2].map(isExcused), [false, true]);

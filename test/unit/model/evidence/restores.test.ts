@@ -4,7 +4,7 @@ import type { RunEvent } from "../../../../lib/model/events/events.ts";
 import { foldStakeAlive } from "../../../../lib/model/evidence/folds/reach.ts";
 import { planOf } from "../../../support/recording.ts";
 
-test("no blocks are expected from a node while it runs on restored state with another node's wallet", () => {
+test("no blocks are expected from a node while it runs on state that was restored from another node, because it has that node's wallet", () => {
   const nodes = [30, 70].map((stake, index) => ({
     name: `validator-${index}`,
     role: "validator" as const,

@@ -38,7 +38,7 @@ test("a restarted node's stake counts as online again once the node has been up 
     recording.at(10_200, "node.started", { node: "validator-1", start: 2, handle: "", by: "fault" });
     recording.at(12_500, "node.answered", { node: "validator-1", start: 2 });
   };
-  // It was down in parts of slots 5 and 6, and has slot 7 to catch up.
+  // The node was down in parts of slots 5 and 6, and gets slot 7 to catch up.
   assert.deepEqual(counts(restart, [4, 5, 6, 7, 8]), [5, 4, 4, 4, 5]);
   assert.equal(alive(restart).slotsWithout("validator-1"), 3);
 });

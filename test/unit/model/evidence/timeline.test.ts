@@ -21,7 +21,7 @@ function excusesAfter(...types: readonly ("fault.ended" | "fault.ineffective" | 
   );
 }
 
-test("a fault without an effect stops excusing its node's failures soon after it is undone", () => {
+test("a fault that had no effect stops excusing its node's failures soon after the fault ends", () => {
   assert.deepEqual(excusesAfter("fault.ineffective", "fault.ended"), [true, false]);
   assert.deepEqual(excusesAfter("fault.ended", "fault.ineffective"), [true, false]);
 });

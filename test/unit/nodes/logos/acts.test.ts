@@ -13,7 +13,7 @@ const [pk, channel] = [id("01"), id("02")];
 const signatures = [{ index: 0, signer: signerOf(new Uint8Array(32)) }];
 const madeBy = (act: Act) => ({ id: outputId(operationId(encodeAct(act).bytes), 0, { value: 7, pk }), value: 7, pk });
 
-test("the ledger model follows a note into a channel, through a transfer there, and back to its owner", () => {
+test("the ledger model tracks a note that is deposited into a channel, transferred inside it, and withdrawn to its owner", () => {
   const note = { id: id("03"), value: 7, pk };
   const deposit: Act = { type: "deposit", channel, inputs: [note] };
   const move: Act = { type: "move", channel, signatures, inputs: [madeBy(deposit)], outputs: [note] };

@@ -45,12 +45,12 @@ test("the test helpers compute the same entropy for a recorded block as the real
   assert.equal(entropyOf(31, note, secret), "6ba92f00bb58fdce982e048afb662188a42dd410b7df98bd2ff32fab60ec831e");
 });
 
-test("a block header identifies the node whose stake or fee note won the slot, or all nodes if a wallet's note won", () => {
+test("a block's header shows which node's stake or fee note won the slot, and any node may be the leader if a wallet's note won", () => {
   const { keysOf, wallet, wonBy } = network();
   assert.deepEqual([wonBy(keysOf(B).stake), wonBy(keysOf(C).fees), wonBy(wallet)], [[B], [C], NODES]);
 });
 
-test("a block header identifies both nodes that hold its key, whether they share the stake or a patch gives the key", () => {
+test("a block's header points to both nodes that hold the winning key, whether they share a stake or a patch gives them the key", () => {
   const twins = network(true);
   assert.deepEqual(twins.wonBy(twins.keysOf(A).stake), [A, B]);
   const { leaders, keysOf, wonBy } = network();
@@ -65,7 +65,7 @@ test("a block header identifies a node that won the slot with a note from a late
   assert.deepEqual(wonBy(keysOf(B).stake, { slot: 2 * epochSlots(plan), note: createdNotes(transfer)[0]?.id }), [B]);
 });
 
-test("a block won by an unknown note counts as made outside the network only if earlier headers matched and no new note can have won", () => {
+test("a block won by an unknown note counts as made by an outsider only if earlier headers matched known notes and no new note can have won yet", () => {
   const { plan, keysOf, wonBy } = network();
   const ofUnknown = (slot: number) => wonBy(keysOf(A).stake, { slot, note: ZERO_ID });
   assert.equal(ofUnknown(5), null);

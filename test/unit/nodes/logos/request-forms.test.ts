@@ -46,7 +46,7 @@ test("a missing route, or one that can't parse the request, gives an error inste
   assert.equal(await givenUp(500, "Wallet does not have enough funds", pay), undefined);
 });
 
-test("a missing balance route isn't mistaken for an empty wallet, unless both give the same response", async () => {
+test("a 404 for a missing balance route isn't mistaken for an empty wallet, unless the release responds to both in the same way", async () => {
   assert.match((await givenUp(404, "", balance)) ?? "", /^GET \/wallet\/\{pk\}\/balance: the node has no such route/);
   assert.equal(await givenUp(404, '{"message":"not found"}', balance), undefined);
   assert.equal(await givenUp(404, "", balance, false), undefined);

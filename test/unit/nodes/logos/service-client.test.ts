@@ -100,7 +100,7 @@ test("the client returns no gas prices for a block whose ledger state the node h
   assert.deepEqual(requests, [`GET /mantle/gas-prices?tip=${A}`]);
 });
 
-test("streamed blocks come from the same lottery win only if their slot and their leader's entropy are equal", async (t) => {
+test("two streamed blocks count as the same lottery win only if they have the same slot and the same leader entropy", async (t) => {
   const { read } = (await facing(t, null)).services.blockStream;
   const winOf = (id: string, slot: number, entropy_contribution: string) => {
     const header = { id, parent_block: A, slot, proof_of_leadership: { entropy_contribution } };

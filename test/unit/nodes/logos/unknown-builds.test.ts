@@ -58,7 +58,7 @@ test("a folder that isn't a node checkout is refused, and the error says what it
   assert.match(findCheckout(standInCheckout(t), {}).tool, /target\/debug\/logos-blockchain-tools-genesis$/);
 });
 
-test("inscriptions are refused only if the build hashes its genesis in an unknown way", () => {
+test("an unknown build is refused for inscriptions only if it hashes its genesis block in an unknown way", () => {
   const refusals = (deployment: string) =>
     unknownBuildValidationErrors(PLAN, { deployment, genesisId: null, filesOf: () => [] }, "0.9.0").map(
       (one) => one.message,
@@ -79,7 +79,7 @@ storage: { backend: { folder_name: /var/lib/node/db } }
 kms: { backend: { keys: { mine: !Zk abcd } } }
 `;
 
-test("user-supplied node files keep their keys, lose outside hosts and paths, and must match the plan", async (t) => {
+test("user-supplied node files keep their keys, have external hosts and paths replaced, and must match the plan", async (t) => {
   const folder = scratch(t);
   writeFileSync(join(folder, "deployment.yaml"), RECORDED);
   writeFileSync(join(folder, "node-10.yaml"), OPERATORS_FILE);
@@ -109,7 +109,7 @@ test("an unknown build refuses snapshots and settings that its template lacks, s
   assert.deepEqual([setting?.path, snapshot?.code, rest], ["chain.settings", "NR-SNAPSHOT-FIT", []]);
 });
 
-test("with Blend, a deployment template gets the lottery settings that the activity-proof rules assume", () => {
+test("with Blend, the deployment template gets the Blend settings that nomos-run's checks of activity proofs assume", () => {
   const other = { activity_threshold_sensitivity: 3, message_frequency_per_round: 0.1 };
   const template = withValues(parseYaml(RECORDED, "template"), other);
   const filled = fillTemplate(template, { ...PLAN, chain: { blend: { ...DEFAULT_BLEND, providers: 2 } } }, "template");

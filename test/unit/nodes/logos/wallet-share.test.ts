@@ -13,7 +13,7 @@ function planned(tokens: number) {
   return resolve(written, { nodeKind: "logos", drawnSeed: "1" }, builtIn().registry).plan;
 }
 
-test("the stakes of logos nodes rise, in the same ratio, until wallets rarely win the lottery", () => {
+test("planning scales up the stakes of logos nodes, keeping their ratio, until the wallets' notes rarely win the leader lottery", () => {
   const stakes = (tokens: number) => planned(tokens).topology.nodes.map(({ stake }) => stake);
   assert.deepEqual(stakes(1e6), [1_000, 3_000]);
   assert.deepEqual(stakes(1e8), [250_000, 750_000]);

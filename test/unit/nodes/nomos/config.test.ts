@@ -60,7 +60,7 @@ for (const [file, index, network, executors] of CASES) {
   });
 }
 
-test("a restarted node finishes its download before the next fault can take its peer down", () => {
+test("a restarted nomos node is configured to finish its initial download quickly, before the next fault can stop its peer", () => {
   const addresses = { host: "127.77.3.1", peerPort: 1, blendPort: 2, daPort: 3, apiPort: 4, testingPort: 5 };
   const [node, ...peers] = IDS.map(
     (id): KeyedNode => ({ role: "validator", addresses, keys: nodeKeys(hexToBytes(id)) }),

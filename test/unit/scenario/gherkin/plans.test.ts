@@ -30,7 +30,7 @@ test("no two built-in Gherkin step definitions match the same step", () => {
   }
 });
 
-test("a feature file's cluster has the chain, the providers and the wallets of the node's own tests", () => {
+test("the plan for a feature file uses the same chain settings, Blend providers and wallets as the node's own Cucumber tests", () => {
   const { document, sites } = planOf([...TWO_WALLETS, 'I start peer node "EXTRA" connected to node "B"']);
   assert.deepEqual(document.consensus, { slotMs: 1_000, k: 20, f: 0.1 });
   assert.deepEqual([document.topology.validators, document.topology.stakes], [3, { 2: 1 }]);
@@ -172,7 +172,7 @@ test("a feature file is treated as another tool's only if it has no known step",
   assert.ok(!foreign("Feature: F\nScenario Outline: S\nGiven topology has <n> validators\nExamples:\n| n |\n| 2 |"));
 });
 
-test("the last value of a key is read from a write-ahead log, also across its blocks", () => {
+test("the last value of a key is read from a node's write-ahead log, even if the record spans two blocks of the log", () => {
   const component = (bytes: Buffer) =>
     Buffer.concat([Buffer.of(0, 0, 0, 0, bytes.length & 255, bytes.length >> 8, 1), bytes]);
   const early = component(Buffer.from("\x03key\x03old"));
@@ -220,7 +220,7 @@ test("an invalid Gherkin scenario has no requirements, so that it is refused ins
   assert.deepEqual([plan.marks?.needs, refusalOf(plan)?.problems.length], [[], 1]);
 });
 
-test("a feature's timed run counts funds in LGO, so that its wallets don't outweigh the stakes of real nodes", () => {
+test("the funds in a feature file's timed run are converted from the unit LGO, so that its wallets don't outweigh the stakes of real nodes", () => {
   const tokens = (funds: number, users: number) => {
     const wallets = `wallets total funds is ${funds} split across ${users} users`;
     const lines = ["topology has 2 validators", "run duration is 60 seconds", wallets, "run scenario"];
@@ -266,7 +266,7 @@ test("a number in a Gherkin step reaches its definition unrounded, or is refused
   }
 });
 
-test("a step definition's plan can't be pending or use await, and a table can't repeat a column name", () => {
+test("a Gherkin step definition's plan function can't return \"pending\" or use await, and a data table can't repeat a column name", () => {
   const refusal = (plan: (scenario: unknown, ...values: never[]) => unknown, ...table: string[]) =>
     refusalOf(planOf([...ONE_NODE, "it rains", ...table], { "it rains": { plan } }))?.message ?? "";
   assert.match(

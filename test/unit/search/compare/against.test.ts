@@ -47,7 +47,7 @@ test("doubled CPU time per block is reported as a difference, but noise isn't", 
   assert.equal(differs(10, 3), false);
 });
 
-test("a figure that doubles between builds is unconfirmed, not noise, if there are too few runs to prove it", () => {
+test("a metric that doubles between builds is reported as unconfirmed, not as noise, if there are too few runs to prove the change", () => {
   const pairs = [160, 240, 180, 220].map((cost) => ({ old: { "CPU per block": 100 }, new: { "CPU per block": cost } }));
   assert.equal(compareMetrics(pairs)[0]?.outcome, "unconfirmed");
 });
@@ -85,7 +85,7 @@ test("the verdict of a build comparison counts the differences that are still un
   assert.deepEqual([verdict, why], ["passed", "nothing new; 1 unconfirmed change"]);
 });
 
-test("one shard's presumption that a bug is old doesn't overrule another shard's proof that it is new", () => {
+test("if one shard only presumes that a bug is old and another shard proves that it is new, the bug counts as new", () => {
   const presumed = outcomeWith([{ state: "in both", name: "known bug a", isWeak: true }]);
   const proven = outcomeWith([{ state: "new", name: "known bug a" }]);
   assert.equal(comparedVerdict(joinOutcomes([presumed, proven])).why, "1 new: known bug a");
@@ -152,7 +152,7 @@ test("a comparison skips and names a search theme that the builds don't support,
   assert.match(comparisonPage(outcome, { trials: 1, themes: {} }).join(), /invalid-blocks: its blocks have an unknown/);
 });
 
-test("the suggested accept list keeps accepted names, and adds incompatibilities and unmet assumptions, but no bugs", () => {
+test("the accept list that a comparison suggests keeps the accepted names, and adds incompatibilities and unmet assumptions, but no bugs", () => {
   const entries: Entry[] = [
     ...["upgrade", "mixed network", "finding ledger", "known bug a"].map((name) => ({ state: "new" as const, name })),
     { state: "differs", name: "assumption a deposit" },

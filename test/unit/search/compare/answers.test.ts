@@ -97,7 +97,7 @@ test("a value fails a comparison if it changes along with its type", () => {
     assert.equal(found(old, mine).length, 1, JSON.stringify(mine));
 });
 
-test("a run of a single build records which of that build's responses are broken", () => {
+test("a run of a single build records which of that build's responses are empty or truncated", () => {
   const state = (body: string) => shapeOf([answer(body)]).find(({ topic }) => topic === "answer")?.value;
   assert.deepEqual(['{"a":1}', "text", "", '{"a":'].map(state), ["whole", "whole", "broken", "broken"]);
 });
@@ -170,7 +170,7 @@ test("growth in open files counts as noise if the old build's nodes differ widel
   assert.deepEqual([noise(70, 72), noise(33, 33, 70)], [[], []]);
 });
 
-test("a new build's memory may grow more than the old one's by the buffers of the data that the nodes stored", () => {
+test("a new build's memory may grow more than the old build's if the excess could be buffers for the data that the nodes stored", () => {
   const before = { cpuSeconds: 0, residentBytes: 0, privateBytes: 0, diskBytes: 0 };
   const costlier = (storedMiB: number, ...grownMiB: number[]) =>
     costlierIn(
@@ -184,7 +184,7 @@ test("a new build's memory may grow more than the old one's by the buffers of th
   assert.deepEqual(costlier(6, 9, 90, 92), ["memory", "growth of memory"]);
 });
 
-test("a mixed network gives most stake and faults to the new build, or to the old if the builds are swapped", () => {
+test("in a network of both builds, the new build gets most of the stake and the faults, or the old build does if the builds are swapped", () => {
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
   const newNodes = (firstStake: number, targets: string[], isSwapped = false) => {
     const { document } = scenario("a")
@@ -198,7 +198,7 @@ test("a mixed network gives most stake and faults to the new build, or to the ol
   assert.deepEqual(newNodes(50_000, ["validator-1", "validator-2"]), ["validator-0", "validator-2"]);
 });
 
-test("in a mixed network, the old build runs a validator with real stake as long as the new build keeps half the stake", () => {
+test("in a network of both builds, the old build runs a validator with significant stake, provided that the new build keeps half of the stake", () => {
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [] } };
   const newNodes = (executors: number, ...stakes: number[]) => {
     const { document } = scenario("a")
@@ -225,7 +225,7 @@ test("in a mixed network, the test peer offers its blocks to a node of the new b
   assert.deepEqual(programsFor(toSecond.build().document, { builds })[1]?.nodes, ["validator-0", "validator-1"]);
 });
 
-test("a route whose status depends on the node's own state must still exist and answer", () => {
+test("a comparison tolerates different statuses on a route that depends on a node's own state, but not a missing route or a missing response", () => {
   const route = { isOwnDecision: true } as const;
   assert.deepEqual(mismatches(answer({}), answer("no vouchers", 404), route), []);
   assert.deepEqual(mismatches(answer({}), answer("", 404), route), ["differs status GET /x: 200 | 404"]);
@@ -242,7 +242,7 @@ test("a server error counts even on a route whose status depends on the node's o
   assert.deepEqual(mismatches(refusal, error, { ...route, hasOwnErrors: true }), []);
 });
 
-test("a 404 from one node and the known 500 from another aren't a mismatch when a transaction is looked up", () => {
+test("for a transaction lookup, a comparison treats one node's 404 and another node's known-bug 500 as the same response", () => {
   const route = LOGOS_SAMPLES.find(({ path }) => path === "/cryptarchia/transaction/{id}");
   assert.deepEqual(mismatches(answer("Not found", 404), answer("Internal server error", 500), route), []);
 });

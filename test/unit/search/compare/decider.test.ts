@@ -35,7 +35,7 @@ test("confirming several symptoms that occur in the same runs takes no more runs
   assert.equal(runs.length - (await runsOf(() => [])), 9);
 });
 
-test("a symptom is confirmed separately once the bug that it accompanied turns out to be in the old build too", async () => {
+test("a comparison confirms a symptom separately once the bug that it accompanied turns out to be in the old build too", async () => {
   const { outcome } = await compared(({ scenario, side }) => {
     if (scenario !== "2") return [];
     return side === "old" ? ["rule"] : ["rule", "tip"];
@@ -43,8 +43,8 @@ test("a symptom is confirmed separately once the bug that it accompanied turns o
   assert.deepEqual([listed(outcome, "new"), listed(outcome, "in both")], [[[NAMES.tip]], [[NAMES.rule]]]);
 });
 
-test("reruns that confirm nothing soon get at most half of a comparison's runs, until the first round of trials is done", async () => {
-  // Each trial shows a disagreement that never comes again, and costs four runs to explain.
+test("until a comparison has finished its first round of trials, reruns that confirm nothing get at most half of its runs", async () => {
+  // Each trial shows a mismatch between the builds that never recurs, and that takes four reruns to rule out.
   const tried = new Set<string>();
   const once: Script = ({ scenario }) => (Number(scenario) && tried.size < tried.add(scenario).size ? ["tip"] : []);
   const { runs } = await compared(once, { trials: 20 });
@@ -55,7 +55,10 @@ test("reruns that confirm nothing soon get at most half of a comparison's runs, 
 
 const shown = fc.constantFrom(...(Object.keys(NAMES) as Shown[]));
 const SCENARIOS = [...WAYS, "1", "2", "3", "4"];
-/** A bug shows its symptoms in some scenarios. Its patterns say in which of its runs each build shows them. */
+/**
+ * A generated bug shows its symptoms in some scenarios. For each build, a list of booleans says in which of its runs
+ * the bug appears.
+ */
 const pattern = fc.oneof(fc.constant([true]), fc.array(fc.boolean(), { minLength: 1, maxLength: 5 }));
 const bug = fc.record({
   symptoms: fc.uniqueArray(shown, { minLength: 1, maxLength: 3 }),
@@ -89,7 +92,7 @@ test("a comparison reports every failure that only the new build has shown, when
     const { outcome, runs } = await compared(script, { trials: 4, maxRuns, jobs, accept });
     const holding = listed(outcome, "new", "undecided").flat();
     const all = [...holding, ...listed(outcome, "open lead", "unconfirmed").flat()];
-    // The old build has shown a failure even if a crash of that run explains it.
+    // A failure counts as seen on the old build even if a crash in the same run explains it.
     const allIn = (trial: Trial) => [...namesIn(trial), ...trial.failures.map(findingOf).map(nameOf)];
     const ofOld = runs.flatMap(({ side, trial }) => (side === "old" ? allIn(trial) : []));
     const isSplit = (trial: Trial) => trial.failures.some(({ summary }) => summary === "split" || summary === "astray");
@@ -98,9 +101,10 @@ test("a comparison reports every failure that only the new build has shown, when
     for (const [short, name] of Object.entries(NAMES) as [Shown, string][]) {
       const own = runs.filter(({ side, trial }) => side !== "old" && namesIn(trial).includes(name));
       if (own.length === 0 || ofOld.includes(name) || accept.includes(name)) continue;
-      // The entry for a chain split between the builds covers everything that only split networks have shown.
+      // Skip a failure that appeared only in runs whose chain split between the builds: the reported chain split covers
+      // it.
       if (hasWay && own.every(({ side, trial }) => side === "mixed" && isSplit(trial))) continue;
-      // The old build's own failure in that run explains the chain split.
+      // Skip a chain split if its run also had a failure that the old build has on its own, which explains the split.
       if (short === "split" && own.every(({ trial }) => allIn(trial).some((one) => ofOld.includes(one)))) continue;
       const isFailure = short !== "error" && !isAnswer(short);
       assert.ok((isFailure ? holding : all).includes(name), `${name} is dropped`);
@@ -110,7 +114,7 @@ test("a comparison reports every failure that only the new build has shown, when
     for (const way of WAYS) {
       const judged = runs.filter(({ scenario, side, trial }) => scenario === way && side === "mixed" && trial.run);
       const neverWorked = judged.length > 0 && judged.every(({ trial }) => namesIn(trial).includes(NAMES.split));
-      // A rollback includes an upgrade.
+      // The test of a rollback includes an upgrade, so the upgrade needs no entry of its own.
       if (neverWorked && way !== "upgrade") assert.ok(hasWay, `${way} is dropped`);
     }
   });
@@ -132,7 +136,7 @@ test("a reproducible bug fails a comparison with all its symptoms, and accepting
   await fc.assert(property, { seed: 1, numRuns: repeats({ usual: 40, thorough: 1_000 }) });
 });
 
-test("a chain split explains a failure only if the chain split in every run with that failure", async () => {
+test("a comparison attributes a failure to a chain split between the builds only if every run with that failure had such a split", async () => {
   let runs = 0;
   const { outcome } = await compared(({ scenario, side }) => {
     if (scenario !== "2" || side !== "mixed") return [];

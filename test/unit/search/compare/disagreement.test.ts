@@ -8,7 +8,10 @@ import type { Disagreement } from "../../../../lib/search/observed.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { repeats } from "../../../support/repeats.ts";
 
-/** Names who disagrees in a run. In `reversed`, each build gives the answer that the other gave in the first run. */
+/**
+ * Which nodes give different responses in a run. In `reversed`, each build gives the response that the other gave in
+ * the first run.
+ */
 const OUTCOMES = ["builds", "reversed", "old nodes", "nobody", "crash", "error"] as const;
 type Outcome = (typeof OUTCOMES)[number];
 type Outcomes = Record<"swap" | "repeat" | "control", Outcome> & {
@@ -17,7 +20,10 @@ type Outcomes = Record<"swap" | "repeat" | "control", Outcome> & {
   isLate?: boolean;
 };
 
-/** Makes the runs that a disagreement needs, scenario by scenario. Returns its state and the number of runs. */
+/**
+ * Makes the reruns that a mismatch between builds needs, scenario by scenario. Returns the mismatch's final state and
+ * the number of runs.
+ */
 function decided(scenarios: Outcomes | Outcomes[], more: Partial<Disagreement> = {}, isNoisy = false) {
   const disagreement: Disagreement = {
     topic: "value",
@@ -110,7 +116,7 @@ test("a mismatch between builds stays undecided if its repeats end with errors",
   assert.deepEqual(decided({ ...STEADY, swap: "error" }), ["undecided", 4]);
 });
 
-test("a refusal that stays with the same node when the builds are swapped isn't a change between builds", () => {
+test("a refusal that stays with the same node when the nodes swap builds isn't reported as a change between builds", () => {
   const ofPlace = { ...STEADY, swap: "reversed" } as const;
   assert.deepEqual(decided(ofPlace, { topic: "flaw", values: ["accepted", "refused with 400"] }), [null, 2]);
   assert.deepEqual(decided(ofPlace, { topic: "status", values: ["200", "503 not ready"] }), [null, 2]);
@@ -142,7 +148,7 @@ test("a run of the old build that a crash has cut short doesn't show that old no
   assert.equal(decided({ ...STEADY, control: "crash" })[0], "undecided");
 });
 
-test("a harmless difference is rerun in at most four scenarios, and is reported as unconfirmed if further scenarios show it", () => {
+test("a harmless difference between builds is rerun in at most four scenarios, and is reported as unconfirmed if further scenarios show it", () => {
   const ofPlace: Outcomes = { ...STEADY, control: "old nodes" };
   assert.deepEqual(decided(fourTimes(ofPlace), { fails: false }), [null, 8]);
   assert.deepEqual(decided([...fourTimes(ofPlace), STEADY], { fails: false }), ["unconfirmed", 8]);
@@ -156,7 +162,7 @@ test("a mismatch that old nodes showed in four scenarios doesn't block the verdi
   assert.equal(decided([...fourTimes(ofPlace), late, late, late])[0], "undecided");
 });
 
-test("responses that differ only while blocks arrive are unconfirmed, but leave a comparison undecided if three scenarios show them", () => {
+test("a mismatch between builds seen only while blocks arrive is unconfirmed, but leaves the comparison undecided if three scenarios show it", () => {
   assert.deepEqual(decided(STEADY, { isUnsteady: true }), ["unconfirmed", 0]);
   assert.deepEqual(decided([STEADY, STEADY, STEADY], { isUnsteady: true }), ["undecided", 0]);
 });
@@ -169,7 +175,8 @@ test("a comparison reports every mismatch between builds, unless a rerun of its 
     const isCost = topic === "figure" && !fails;
     const explains = (one: Outcome) => one === "old nodes" || (one === "reversed" && topic !== "value");
     const isExplained = ({ swap, repeat, control }: Outcomes) => [swap, repeat, control].some(explains);
-    // New nodes have more work, so a higher cost says nothing until a swap shows it too.
+    // Skip differences in resource use: new nodes get more work, so a higher cost means nothing until a run with
+    // swapped builds shows it too.
     if (!isCost && !scenarios.every(isExplained)) assert.notEqual(decided(scenarios, { topic, fails })[0], null);
     if (fails) assert.equal(decided([...scenarios, STEADY], { topic, fails })[0], "new");
   });

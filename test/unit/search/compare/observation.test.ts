@@ -52,7 +52,10 @@ function results() {
   };
 }
 
-/** Creates a question for the bug in the trial that `showing` returns. A scenario with a higher number is longer. */
+/**
+ * Starts the investigation of whether the bug in the trial that `showing` returns is new. A scenario with a higher
+ * number is longer.
+ */
 function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = false } = {}) {
   const table = results();
   const seen = Object.assign(new Seen({} as WrittenDocument, { program: {} } as NodeKind), {
@@ -81,7 +84,7 @@ function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = fa
       shown[on].add(trial);
     }
   };
-  /** Makes the runs that the question wants, one at a time, and returns their number. */
+  /** Makes the runs that the investigation asks for, one at a time, and returns their number. */
   const decide = (make: (on: Side) => Trial) => {
     let runs = 0;
     for (let round = question.rule().next; round; round = question.rule().next, runs++) {
@@ -151,7 +154,7 @@ test("confirming a bug that only the new build has takes eight runs, and more if
 });
 
 test(
-  "a bug that most trials show only on the new build is new without a repeat, if the old build ran those trials",
+  "a comparison calls a bug new without reruns if most trials show it on the new build and none of the same trials shows it on the old build",
   SLOW,
   () => {
     const after = (...pairs: (readonly [boolean, boolean | null])[]) => asking(bug).addTrials(pairs);
@@ -199,21 +202,25 @@ test("a run of the old build that had no chance to show a bug is no evidence tha
     );
 });
 
-test("a known bug of the old build's version is presumed old, until it repeats on the new build alone", SLOW, () => {
-  const stateAfter = (mine: () => Trial, isPresumedOld: boolean) =>
-    decided((side) => (side === "new" ? mine() : clean()), known, { isPresumedOld }).state;
-  assert.deepEqual([stateAfter(clean, true), stateAfter(clean, false)], ["in both", "undecided"]);
-  assert.equal(stateAfter(known, true), "new");
-  let repeats = 0;
-  assert.equal(
-    stateAfter(() => (repeats++ === 0 ? clean() : known()), true),
-    "new",
-    "one miss proves nothing",
-  );
-});
+test(
+  "a bug that is listed as known for the old build's version is presumed old, unless reruns show it only on the new build",
+  SLOW,
+  () => {
+    const stateAfter = (mine: () => Trial, isPresumedOld: boolean) =>
+      decided((side) => (side === "new" ? mine() : clean()), known, { isPresumedOld }).state;
+    assert.deepEqual([stateAfter(clean, true), stateAfter(clean, false)], ["in both", "undecided"]);
+    assert.equal(stateAfter(known, true), "new");
+    let repeats = 0;
+    assert.equal(
+      stateAfter(() => (repeats++ === 0 ? clean() : known()), true),
+      "new",
+      "one miss proves nothing",
+    );
+  },
+);
 
 test(
-  "an anomaly in a comparison stays open until it repeats, and undecided until enough runs confirm it as new",
+  "in a comparison, an anomaly stays unexplained until it recurs, and is then undecided until enough runs confirm it as new",
   SLOW,
   () => {
     const { question, run, decide } = asking(lead);
@@ -227,24 +234,28 @@ test(
   },
 );
 
-test("an anomaly that most trials show is undecided, unless the old build has shown it in one of them", SLOW, () => {
-  const delay = () => lead("tolerance");
-  assert.equal(
-    asking(delay).addTrials([
-      [true, null],
-      [false, null],
-      [true, null],
-    ]).state,
-    "undecided",
-  );
-  assert.equal(
-    asking(delay).addTrials([
-      [true, true],
-      [true, null],
-    ]).state,
-    "in both",
-  );
-});
+test(
+  "an anomaly that most trials show leaves a comparison undecided, unless the old build has shown it in one of them",
+  SLOW,
+  () => {
+    const delay = () => lead("tolerance");
+    assert.equal(
+      asking(delay).addTrials([
+        [true, null],
+        [false, null],
+        [true, null],
+      ]).state,
+      "undecided",
+    );
+    assert.equal(
+      asking(delay).addTrials([
+        [true, true],
+        [true, null],
+      ]).state,
+      "in both",
+    );
+  },
+);
 
 test("a bug counts as fixed even if the old build doesn't show it in every repeat", SLOW, () => {
   let repeats = 0;
@@ -252,17 +263,21 @@ test("a bug counts as fixed even if the old build doesn't show it in every repea
   assert.equal(state, "fixed");
 });
 
-test("a delay or a generic panic of the old build excuses the new build only in the same scenario", SLOW, () => {
-  const panic = (message: string) => runWith([`panic in ledger/src/lib.rs:10:5: ${message}`]);
-  const runs = [lead("tolerance"), panic("called `Result::unwrap()` on an `Err` …"), lead(), panic("no LIB")];
-  assert.deepEqual(
-    runs.map((trial) => observationsOf(trial).some(hasManyCauses)),
-    [true, true, false, false],
-  );
-});
+test(
+  "a delay, or a panic with a standard message such as a failed unwrap(), on the old build excuses the new build only in the same scenario",
+  SLOW,
+  () => {
+    const panic = (message: string) => runWith([`panic in ledger/src/lib.rs:10:5: ${message}`]);
+    const runs = [lead("tolerance"), panic("called `Result::unwrap()` on an `Err` …"), lead(), panic("no LIB")];
+    assert.deepEqual(
+      runs.map((trial) => observationsOf(trial).some(hasManyCauses)),
+      [true, true, false, false],
+    );
+  },
+);
 
 test(
-  "two generic panics in one file are tracked separately, so that a frequent old one doesn't hide a new one",
+  "two panics with the same standard message in one source file are tracked separately, so that a frequent old one doesn't hide a new one",
   SLOW,
   () => {
     const keysAt = (line: number) =>
@@ -274,7 +289,7 @@ test(
 );
 
 test(
-  "a generic panic may change its line, but one panic in the old build doesn't excuse two in the new build",
+  "a panic with a standard message may move to another source line, but one such panic in the old build doesn't excuse two in the new build",
   SLOW,
   () => {
     const at = (...lines: number[]) =>
@@ -314,7 +329,7 @@ test(
 );
 
 test(
-  "an operation that the old build lost in another scenario excuses a loss in the new build only if that loss doesn't repeat",
+  "if the old build lost an operation only in another scenario, that excuses the new build's loss only if reruns don't reproduce it",
   SLOW,
   () => {
     const after = (mine: () => Trial, old: () => Trial) => {
@@ -365,15 +380,19 @@ test(
   },
 );
 
-test("deposits that both builds miss don't excuse a scenario in which only the new build misses one", SLOW, () => {
-  const { question, see, run, decide } = asking(missed);
-  decide((side) => (side === "new" ? missed() : taken()));
-  for (const number of [2, 3, 4]) {
-    see(number);
-    run(number, "old", missed);
-  }
-  assert.equal(question.state, "new");
-});
+test(
+  "if both builds lose deposits in some scenarios, that doesn't excuse a scenario in which only the new build loses one",
+  SLOW,
+  () => {
+    const { question, see, run, decide } = asking(missed);
+    decide((side) => (side === "new" ? missed() : taken()));
+    for (const number of [2, 3, 4]) {
+      see(number);
+      run(number, "old", missed);
+    }
+    assert.equal(question.state, "new");
+  },
+);
 
 const split = () => runWith(["exit"], { isCut: true }, "compatibility");
 const joined = () => runWith([], { sometimes: { compatibility: true } });
@@ -400,7 +419,7 @@ function together(make: (way: Way, side: Side) => Trial, isOld = () => false) {
 }
 
 test(
-  "a chain split across epochs isn't reported until the builds have kept one chain in the basic mixed network",
+  "a chain split between builds at an epoch change is reported only once the builds have kept one chain in the basic mixed network",
   SLOW,
   () => {
     const table = results();
@@ -435,7 +454,7 @@ test("an upgrade counts as broken if the nodes keep running and keep their chain
 });
 
 test(
-  "an incompatibility of builds explains its run's failures only if it repeats, and is new only if the old build alone passes",
+  "an incompatibility between builds explains the other failures in its run only if it recurs, and counts as new only if the old build alone passes",
   SLOW,
   () => {
     assert.match(
@@ -486,7 +505,7 @@ test(
 );
 
 test(
-  "a comparison confirms a suspected bug before it spends many reruns on a quicker one, and leaves very slow ones for last",
+  "a comparison orders suspected bugs by both the duration and the number of the reruns that they need, and leaves very slow ones for last",
   SLOW,
   () => {
     const inOrder = (

@@ -81,7 +81,8 @@ test("a route that only the old build answers is a disagreement, and the other r
 });
 
 test("a mismatch between builds isn't cleared by a second round of requests that lacks the old node", async () => {
-  // The old node has another tip at the first look after each round's questions.
+  // After each round of requests, the old node reports a different tip once, so that the comparison has to discard its
+  // responses.
   let lags = false;
   let looksSinceLag = Infinity;
   const old: Change = (client, clockOf) => ({
@@ -130,7 +131,7 @@ test("in a short trial, a comparison requests every block from both builds, incl
     },
   });
   const { canonical } = await compared({ new: counting });
-  // The chain goes on during the last round.
+  // Ignore the last block, because the chain keeps growing during the last round of requests.
   const missed = canonical.slice(0, -1).filter(({ block }) => !asked.has(JSON.stringify(block)));
   assert.ok(canonical.length > 10);
   assert.deepEqual(missed, []);

@@ -60,7 +60,7 @@ test("two symptoms are two bugs as soon as a run shows one without the other", (
   for (const one of both) assert.deepEqual(groupsOf([both, both, ...CALM], [[one]]), {});
 });
 
-test("a failure and a response mismatch stay one bug if the failure occurs alone in a run that has only the new build", () => {
+test("a failure and a response mismatch still count as one bug if the failure occurs alone in a run without old nodes to compare with", () => {
   assert.deepEqual(groupsOf([["rule", "tip"], ...CALM], [["rule"]]), { tip: "rule" });
   assert.deepEqual(groupsOf([["rule", "tip"], ["rule"], ...CALM]), {});
 });

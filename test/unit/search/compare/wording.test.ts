@@ -27,7 +27,7 @@ const failureWith = (trace: Script): Failure => ({
 
 const SCENARIO: Scenario = { id: "a", jobFor: () => assert.fail("no job is needed") };
 
-/** Returns the question about an observation that the first of these runs of one scenario has shown. */
+/** Returns the investigation of an observation that appeared in the first of these runs of one scenario. */
 function questionOn(observation: Observation, runs: readonly (readonly [Side, Trial])[], scenario = SCENARIO) {
   const seen = new Seen({} as WrittenDocument, { program: {} } as NodeKind);
   for (const [side, first] of runs) seen.add({ scenario, first, seconds: 1 }, side);
@@ -66,7 +66,7 @@ test("a logged error counts as new unless it replaces an error of the same modul
   assert.equal(isReworded("bad proof", [{ ...error, isGrave: true }, old("no parent")]), false);
 });
 
-test("one error of the old build doesn't excuse two that the new build always logs together", () => {
+test("one logged error of the old build can't count as the earlier wording of two errors that the new build always logs together", () => {
   const errors = [old("no parent"), mine("parent is missing"), mine("bad proof")];
   assert.equal(isReworded("bad proof", errors), false);
   assert.equal(isReworded("bad proof", [...errors, old("wrong proof")]), true);
@@ -83,7 +83,7 @@ test("a serious error that old nodes log in a mixed network doesn't count as a r
   assert.ok(questionOn(logging("a service has ended"), [["old", runWith({ errors })]]).question.isReworded);
 });
 
-test("the old build's server error in a saved scenario excuses the new build only in that scenario, which has its own variables", () => {
+test("a server error of the old build in a saved scenario excuses the new build only there, because that scenario has its own environment variables", () => {
   const answering = (bug: string) => ({ ...runWith({}), failures: [failureWith({ bug, answers: ["GET /x 500"] })] });
   const observation = findingOf(failureWith({ bug: "new words", answers: ["GET /x 500"] }));
   const runs = [["new", answering("new words")] as const, ["old", answering("old words")] as const];
@@ -115,14 +115,14 @@ test("a failure counts as an old bug if the old build returns the same status fo
   assert.deepEqual([isOld(["unknown"], 503), isOld(["unknown"], 500, "exit-on-request")], [false, false]);
 });
 
-test("two symptoms with different warnings count as different bugs only if one node has logged both warnings", () => {
+test("two failures of a lagging node with different log warnings count as different bugs only if one node has logged both warnings", () => {
   const behind = (...signs: string[]) => failureWith({ identity: astray(signs[0]), signs });
   assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind("parent is missing")), true);
   assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind("bad proof", "no parent")), false);
   assert.equal(new Wording().isAlikeButForWords(behind("no parent"), behind()), false);
 });
 
-test("a rare error of the old build doesn't excuse a frequent new error, unless the old build alone logs it in the same scenario", () => {
+test("a rare logged error of the old build isn't taken as the earlier wording of a frequent new error, unless a run of only the old build logs it in the same scenario", () => {
   const frequent = Array.from({ length: 5 }, () => ["mixed", runWith({ errors: [mine("bad proof")] })] as const);
   const first = ["mixed", runWith({ errors: [mine("bad proof"), old("no parent")] })] as const;
   const after = (...more: (readonly [Side, Trial])[]) =>

@@ -15,7 +15,7 @@ test("a search whose time budget ends during its first round names the untried t
   );
 });
 
-test("a search trial that didn't judge one of its themes gets two more tries, after the others", () => {
+test("a first-round trial that couldn't judge one of its search themes is retried twice, after the other trials", () => {
   const round = new FirstRound(MIXES, WHOLE);
   const begun = [];
   for (let number = 1; round.isWaiting; number++) {
@@ -47,7 +47,7 @@ test("a search reports a theme as blocked by a failure, and not as untried, only
   assert.deepEqual(endingWith(undefined, "this time", "this time"), { spoilt: [], untried: ["bursts"] });
 });
 
-test("a trial with several search themes is tried again if only one theme took effect and a rule was violated", () => {
+test("a first-round trial with several search themes is retried if a failure kept it from judging them", () => {
   const round = new FirstRound([["bursts", "channels"]], WHOLE);
   round.begin(1);
   round.end(1, [], "always");

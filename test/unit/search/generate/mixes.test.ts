@@ -28,7 +28,7 @@ test("a search tries each theme once, then combines subsets of themes until it h
   );
 });
 
-test("search themes with the same place in the first round share a trial, unless they were already tried on this build", () => {
+test("search themes that are scheduled for the same first-round trial share it, and a theme that was already tried on this build is left out", () => {
   const places: Record<string, number> = { disk: 0, kills: 1, cuts: 1, blend: 2 };
   const themes = THEMES.map((one) => ({ ...one, ...(one.name in places && { openings: [places[one.name] ?? 0] }) }));
   const mixes = new Mixes(themes, "1", NOTHING_COVERED);
@@ -38,7 +38,7 @@ test("search themes with the same place in the first round share a trial, unless
   ]);
 });
 
-test("a later search runs only those initial trials of a theme that haven't yet run on this build", () => {
+test("a later search skips those of a theme's scheduled opening trials that have already run on this build", () => {
   const places = { a: [0, 102], b: [0, 103], c: [1, 102] };
   const themes = Object.entries(places).map(([name, openings]) => ({ name, about: "", openings }));
   const fresh = new Mixes(themes, "1", NOTHING_COVERED);
@@ -68,7 +68,7 @@ test("a later search begins with the themes and pairs that earlier ones missed",
   assert.ok(mixes.some((mix) => mix.includes("cuts") && mix.includes("kills")));
 });
 
-test("a search theme that keeps hitting an old bug is picked less often, but still with themes that depend on it", () => {
+test("a search picks a theme less often if it keeps hitting an already known bug, but still includes it for themes that depend on it", () => {
   const mixes = new Mixes(THEMES, "1", { ...NOTHING_COVERED, themes: ONCE });
   for (let i = 0; i < 30; i++) mixes.note(["kills", "epochs"], true);
   const all = first(200, mixes);

@@ -31,7 +31,7 @@ function timed(more: Partial<QueueOptions> = {}) {
   return { queue, makeTrials, purposes: () => queue.table.rows.map(({ purpose }) => purpose) };
 }
 
-test("measurements of one scenario share their runs, and a later measurement adds only the missing runs", async () => {
+test("two measurements of a scenario's failure rate share their runs, and a later measurement adds only the missing runs", async () => {
   const { queue } = scriptedQueue(() => setImmediate(FAILED), { jobs: 8 });
   await Promise.all([measured(queue, "a", times(3)), measured(queue, "a", times(2), "lead")]);
   assert.equal(queue.table.rows.length, 3);
@@ -52,7 +52,7 @@ test("a search's queue runs a short scenario before others that have waited long
   );
 });
 
-test("the worst finding is shrunk and measured before the next one gets a run", async () => {
+test("a search shrinks its worst finding and measures that finding's failure rate before it spends a run on the next one", async () => {
   const { queue } = scriptedQueue(() => setImmediate(FAILED));
   const finish = async (id: string, rank: number) => {
     await measure(queue, { purpose: "shrink", scenario: named(id), rank, symptom, until: times(2) });
@@ -130,7 +130,7 @@ test("a comparison doesn't start a trial if there is no time to confirm what the
   assert.equal(purposes().length, 17);
 });
 
-test("a search's measurement returns partial results when its category of runs reaches its limit or is closed", async () => {
+test("a measurement of a failure rate returns partial results if the search has used up or closed the budget for that kind of run", async () => {
   const { queue } = scriptedQueue(() => PASSED, { jobs: 4 });
   queue.limit("lead", 2);
   assert.equal((await measured(queue, "a", times(9), "lead")).tries, 2);

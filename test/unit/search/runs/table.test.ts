@@ -33,7 +33,7 @@ function addTrial(table: Table, signals: readonly string[] = [], digest = "one")
   table.add({ purpose: "trial", side: "new", scenario: scenarioOf(job, 1), job, trial, atSeconds: 1, seconds: 1 });
 }
 
-test("a search reads the run history of all earlier searches with its subject and settings, even concurrent ones", (t) => {
+test("a search reads the run history of all earlier searches of the same target with the same settings, even if they ran concurrently", (t) => {
   const folder = scratch(t);
   for (const table of [open(folder), open(folder)]) addTrial(table);
   const others = [
@@ -125,7 +125,7 @@ test("a long search history drops unused rows, but keeps its anomalies and corpu
   );
 });
 
-test("a corpus trial from an earlier version is reused only if it has the search's variables and chain", (t) => {
+test("a search reuses a trial from an earlier version's corpus.json only if the trial has the same node variables and chain settings", (t) => {
   const folder = scratch(t);
   const forms = [{}, { nodeEnv: { FAST_SYNC: "1" } }, { consensus: { k: 12 } }];
   const trials = forms.map((form, i) => ({

@@ -128,7 +128,7 @@ test("outside the simulation, shrinking tries the blamed node's last fault befor
   ]);
 });
 
-test("shrinking picks the last fault before the failure by time since the workloads began, and tries it after the first final blocks", async () => {
+test("shrinking first tries only the last fault before the failure: at the start, after the first final block, and at its original time", async () => {
   const written = scenario("late")
     .topologyWith((t) => t.networkFull().validators(3).securityParam(10))
     .enableNodeControl()
@@ -216,7 +216,10 @@ test("outside the simulation, shrinking combines the parallel changes that each 
   );
 });
 
-/** Returns the sizes of the accepted guesses. The first guess fails once, and the budget ends during its second run. */
+/**
+ * Returns the sizes of the smaller scenarios that shrinking has accepted. The first candidate fails once, and the
+ * budget ends during its second run.
+ */
 async function guessedAtEnd(verdict: Trial["verdict"]): Promise<number[]> {
   const written = scenario("slow")
     .topologyWith((t) => t.networkFull().validators(6))

@@ -71,7 +71,7 @@ test("shrinking reverts the changes whose runs failed only by chance", async () 
   assert.deepEqual([end, stopMs(best), best.topology.validators], ["smallest", 20_000, 1]);
 });
 
-test("a search's shrinking keeps a full disk only if a plain restart doesn't show the bug", async () => {
+test("shrinking keeps a full-disk fault only if a plain kill and restart doesn't show the bug", async () => {
   const written = scenario("disk")
     .topologyWith((t) => t.validators(3))
     .enableNodeControl()

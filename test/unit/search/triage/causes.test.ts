@@ -51,7 +51,7 @@ function bugsAfterKnownPanic(exit: { start: number; t: number }, ...others: Judg
   );
 }
 
-test("a known panic explains the exit that it caused and the node's lateness, but no disagreement", () => {
+test("a known panic explains the node's exit and its late recovery, but not a failure of the agreement check", () => {
   const exit = { start: 1, t: 50_100 };
   assert.deepEqual(bugsAfterKnownPanic(exit, judged("fault-recovery")), []);
   assert.deepEqual(bugsAfterKnownPanic(exit, judged("fault-recovery"), judged("agreement")), ["agreement"]);
@@ -65,7 +65,7 @@ function failure(expectation: string, script: Script): Failure {
   return { expectation, finding: "", summary: "", ...caused(script) };
 }
 
-test("one node's symptoms form one finding, and a rule violation hides no node's symptoms", () => {
+test("a search groups one node's symptoms into one finding, and doesn't treat them as consequences of a rule violation", () => {
   const all = [
     failure("ledger", { bug: "ledger", node }),
     failure("keep-up", { bug: "first", role: "symptom", node }),
@@ -226,7 +226,8 @@ test("each violated threshold is a separate bug, including a threshold with ==",
     "thresholds (max queue of w)",
     "thresholds (sum errors of w)",
   ]);
-  // Scenarios and marks that earlier versions saved name only the check.
+  // Each failure also keeps its former name, because scenarios and .fail marks that earlier versions saved name only
+  // the check.
   assert.deepEqual(failures({ "max(w.queue)": 1, "sum(w.lost)": 2 }).flatMap(withFormerName).map(bugOf), [
     "thresholds (sum lost of w)",
     "thresholds",
@@ -335,7 +336,7 @@ test("a gap between blocks is reported with its own time and text, even if the c
   );
 });
 
-test("a lagging node's bug is named after a warning that it keeps logging, but not after a failed tip request", () => {
+test("a lagging node's bug is named after a warning that the node keeps logging, but not after the routine warning about a failed tip request", () => {
   const warning = (t: number, text: string) => ({ node, t, text: `2026-01-01T00:00:00Z WARN chain::ibd: ${text}` });
   const complaints = [
     warning(11_000, 'failed to fetch tip from PeerId("12D3"): channel closed'),

@@ -84,7 +84,7 @@ test("a full disk counts as a finding's trigger even if the node doesn't restart
   assert.deepEqual(storyAt(24_000, run).triggers, [{ name: "writes to a full disk", of: "node" }]);
 });
 
-test("only the first start after a wipe counts as an empty disk, and the restart after a full disk isn't a bug's trigger", () => {
+test("a finding's triggers count only the first start after a wipe as one with an empty disk, and leave out the restart after a full disk", () => {
   const run = new Recording(plan).boot().opened(1, 0);
   for (const [i, kind] of ["wipe", "disk-full"].entries()) {
     const [fault, at] = [`chaos ${i + 1}`, 10_000 * (i + 1)];
@@ -109,7 +109,7 @@ test("a finding's page says from which moment the times of its steps count", () 
   assert.match(page, /start of the run, at `noon`\. The steps' times count from 14s\./);
 });
 
-test("a restart caused by a known panic counts as a trigger, and the saved scenario gets a kill in its place", () => {
+test("a restart caused by a known panic counts as a finding's trigger, and the saved scenario reproduces it with a kill fault", () => {
   const asked = { route: "POST /a", field: "", oddity: "zero", request: "POST /a", status: null, said: "" };
   const end = { start: 1, expected: true, allowed: true, why: "exit code 1", panics: [{ message: "zero" }] };
   const story = storyAt(
@@ -199,7 +199,7 @@ test("an invalid transaction in a block is rated as a way to make money, unless 
   assert.deepEqual(harms, ["money", "rule"]);
 });
 
-test("a chain stall that begins with a long outage of all nodes has their restart as its trigger", () => {
+test("if the chain stalls from a long outage of all nodes on, the finding names the nodes' restart as its trigger", () => {
   const targets = plan.topology.nodes.map(({ name }) => name);
   const fault = { fault: "chaos 1", kind: "kill", target: targets.join(", ") };
   const run = new Recording(plan)

@@ -52,10 +52,11 @@ function documentedKinds(): readonly string[] {
 }
 
 test("every kind of violation has a short title without numbers", () => {
-  // `frequent-error` is only a warning, but a search shows it as an anomaly.
+  // Add `frequent-error`, which is only a warning, because a search reports it as an anomaly and so needs a title for
+  // it.
   const kinds = [...documentedKinds(), "frequent-error"];
   assert.ok(kinds.length > 70, `only ${kinds.length} kinds were read`);
-  // These kinds stand for the failure of a whole check.
+  // These kinds of violation need no title of their own, because they stand for the failure of a whole check.
   const ofChecks = ["silence", "standstill", "step-failed"];
   const unfit = kinds
     .filter((kind) => !ofChecks.includes(kind))
@@ -112,7 +113,7 @@ function titled(title: string): Failure {
   return { expectation: "x", finding: "", summary: "", ...caused({ bug: "x", title }) };
 }
 
-test("a finding's title names only the last trigger until the scenario is shrunk, and then the last two", () => {
+test("a finding's title names only the last event that triggered it, or the last two once the scenario is shrunk", () => {
   const triggers = ["a partition", "a pause", "a restart"].map((name): Trigger => ({ name, of: "node" }));
   assert.deepEqual(
     [false, true].map((isShrunk) => titleOf(titled("a node lags"), triggers, written.document, isShrunk)),
@@ -157,7 +158,7 @@ test("a finding's title calls a network calm only if the scenario has no faults 
   );
 });
 
-test("each way to violate a rule is a separate bug, which keeps the rule's name as an alias", () => {
+test("each distinct way of violating a rule, such as a price too high or too low, is a separate bug that also matches the rule's name", () => {
   const off = (price: string, said: number) => violation("price-off-rule", { price, said, due: 5 });
   const failures = failuresIn("chain-rules", {
     violations: [off("storage", 9), off("storage", 8), off("storage", 2), off("execution", 9)],

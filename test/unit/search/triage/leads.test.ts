@@ -21,7 +21,7 @@ function leadsOfWarnings(expectation: string, warnings: readonly Violation[], fi
   return leadsIn([{ ...judged, figures, warnings }], [], { plan, events });
 }
 
-/** Returns the leads of a run whose logs have these groups of errors. Each began during a partition. */
+/** Returns the anomalies of a run whose logs have these groups of errors. Each group began during a partition. */
 function leadsOfErrors(
   errors: readonly { template: string; counts: Record<string, number>; lastAt?: number }[],
   run = new Recording(plan),
@@ -58,7 +58,7 @@ test("a logged error is attributed to a fault only if it stops when the fault en
   assert.deepEqual([12_000, 120_000].map(isOfFault), [true, undefined]);
 });
 
-test("a search treats anything that a run gave up on as an anomaly, unless a failure ended the run early", () => {
+test("a search treats a warning that the run gave up on something as an anomaly, unless a failure ended the run early", () => {
   const run = new Recording(plan).at(1_000, "warning", { text: "ledger stopped observing at 17", gaveUp: true });
   const ids = () => leadsOfWarnings("ledger", [], {}, run.events).map(({ id }) => id);
   assert.deepEqual(ids(), ["the run gave up: ledger stopped observing at N"]);
@@ -80,7 +80,7 @@ test("a trial doesn't count as decided if a host problem excused a failure, or a
   assert.ok(!isDecided("operations", { figures: { valid: 9, included: 8, wrong: 0 } }));
 });
 
-test("invalid transfers count as invalid input, so an anomaly's undisturbed rerun leaves them out", () => {
+test("invalid transfers count as invalid input, so the rerun that checks whether an anomaly occurs unprovoked leaves them out", () => {
   const workloads = [
     { kind: "transactions", name: "t", custom: false, options: { rate: 1, invalid: { percent: 10 } } },
   ];
@@ -201,7 +201,7 @@ test("an anomaly that always accompanies one finding is attributed to that findi
   assert.equal(await followed({ kind: "repair" }, {}, { companion: "ledger" }), "finding");
 });
 
-test("a test peer case that stayed untested only for lack of a log line isn't an anomaly", () => {
+test("a search doesn't treat an invalid block of the test peer as an anomaly if it stayed untested only for lack of a log line", () => {
   const untested = (fields: Violation["fields"]) => [{ kind: "untested-case", text: "", fields }];
   const counts = [{ isFromLog: true }, {}].map((fields) => leadsOfWarnings("test-peer", untested(fields)).length);
   assert.deepEqual(counts, [0, 1]);

@@ -25,7 +25,7 @@ const payment = (amount: number) => ({ ...payer(KEYS.payer.public), recipient_pu
  * @param block a block with a single transaction
  */
 export async function readChain(node: Subject, { header, transactions }: FileValue): Promise<void> {
-  // These wait for two more blocks, after which the given one is final.
+  // The requests for these streams wait for two more blocks, after which the given block is final.
   await node.ask("stream of final blocks", "/cryptarchia/lib-stream");
   await node.ask(null, "/cryptarchia/lib-stream");
   await node.ask("stream of blocks", "/cryptarchia/events/blocks/stream");

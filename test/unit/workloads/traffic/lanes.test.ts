@@ -26,7 +26,7 @@ function lanesOf(count: number) {
   return { lanes, begun, grow };
 }
 
-test("the transaction workload prefers a wallet again once its last transaction is two blocks deep", () => {
+test("the transaction workload returns to its least recently used wallet once that wallet's last transaction is two blocks deep", () => {
   const nextWalletAt = (height: number) => {
     const { lanes, begun, grow } = lanesOf(2);
     const [older, newer] = [begun(0), begun(1)];

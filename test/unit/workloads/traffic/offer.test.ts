@@ -4,7 +4,7 @@ import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import { offerToNodes } from "../../../../lib/workloads/traffic/offer.ts";
 import { runVirtually } from "../../../support/virtual-run.ts";
 
-test("a refused transaction is offered 15 times in a larger network, and to each node equally often", async () => {
+test("in a network of five nodes, a transaction that every node refuses is offered three times to each node", async () => {
   const tried: string[] = [];
   const offer = { submitting: (node: string) => void tried.push(node), refused: () => undefined };
   const plan = scenario("refused")

@@ -5,7 +5,7 @@ import type { RunContext } from "../../../../lib/model/run-context.ts";
 import { nodeOfRound, Outbox } from "../../../../lib/workloads/traffic/operations/outbox.ts";
 import type { WorkloadStage } from "../../../../lib/workloads/traffic/stage.ts";
 
-test("a missing transaction is resent to the node with the most stake before it counts as left out", () => {
+test("a missing transaction is resent to the node with the most stake before the run concludes that leaders left it out", () => {
   for (let leader = 0; leader < 7; leader++) {
     const nodes = Array.from({ length: 7 }, (_, index) => ({ planned: { stake: index === leader ? 100 : 1 } }));
     assert.ok(
@@ -15,7 +15,7 @@ test("a missing transaction is resent to the node with the most stake before it 
   }
 });
 
-test("a wallet reports no missing transactions once the chain includes one of its invalid transactions", () => {
+test("a wallet's transactions no longer count as missing once the chain has included one of that wallet's invalid transactions", () => {
   const chain = new Map<string, number>();
   const ctx = { feed: { txDepth: (tx: string) => chain.get(tx), head: () => ({ height: 1 }) } } as RunContext;
   const outbox = new Outbox({} as ChainOperations, 20);

@@ -53,7 +53,7 @@ for (const [age, everyMs] of [
   ["recent", 15_000],
   ["final", 45_000],
 ] as const)
-  test(`a ${age} transaction that a lagging node rebuilds doesn't count as a new one`, async () => {
+  test(`if a lagging node builds an earlier, ${age} transaction again, the workload doesn't count it as a new one`, async () => {
     const events: { readonly type: EventType; readonly data: EventData<EventType> }[] = [];
     const made: TxHash[] = [];
     const lagging: TxSender = {

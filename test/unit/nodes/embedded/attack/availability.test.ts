@@ -19,7 +19,7 @@ import { Mesh } from "./support/mesh.ts";
 
 const CHANNEL = "da".repeat(32);
 const DATA = Uint8Array.from({ length: 100 }, (_, i) => i);
-/** The victim belongs to no subnetwork and samples both. */
+/** Data-availability parameters with two subnetworks. The attacked node belongs to neither, and samples both. */
 const DA: DaParams = {
   shares: 2,
   needed: 1,

@@ -14,7 +14,10 @@ import recorded from "./recorded-blocks.json" with { type: "json" };
 const [full, parent, block] = [0, 1, 2].map((i) => must(recorded.blocks[i], "a recorded block"));
 assert.ok(full && parent && block);
 
-/** A block in both later formats. Its root and its signature are those of the node's own test of the codec. */
+/**
+ * Returns one block in each of the two newer formats. Its root and its signature come from the node's own test of its
+ * codec.
+ */
 function laterBlocks() {
   const fill = (byte: string, count = 32) => byte.repeat(count);
   const [slot, proof] = ["2a".padEnd(16, "0"), fill("22", 128)];
@@ -68,7 +71,7 @@ test("the test peer can't read a block of another format", () => {
 });
 
 for (const [format, model] of Object.entries({ "3ae4ba9f4": block, "0.3.1": of031, "0.4": of04 })) {
-  test(`each block forged for ${format} has its format and a new id, and only false-signature is unsigned`, () => {
+  test(`each invalid block that the test peer forges in the format ${format} has a new id, and is signed unless its flaw is false-signature`, () => {
     const random = randomStream("forgeries");
     for (const [flaw, { make, only }] of Object.entries(logosPeer.forges)) {
       const { id, download = "", gossip } = make({ block: model, parent, random });
@@ -79,7 +82,7 @@ for (const [format, model] of Object.entries({ "3ae4ba9f4": block, "0.3.1": of03
     }
   });
 
-  test(`each damaged copy of a block of ${format} keeps its id, but differs in both gossip and download form`, () => {
+  test(`each damaged copy that the test peer makes of a block in the format ${format} keeps the id, but has other bytes for gossip and for download`, () => {
     const whole = logosPeer.offerOf(model);
     for (const [name, damage] of Object.entries(logosPeer.damages)) {
       const copy = damage(model);
