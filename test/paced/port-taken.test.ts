@@ -29,7 +29,7 @@ export default scenario("own")
   .build();
 `;
 
-test("reports another program on a stopped node's port within five seconds", async (t) => {
+test("a run reports another program on a stopped node's port within five seconds", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "own.scenario.ts"), SCENARIO);
   const { code, stdout } = await nomosRun(t, ["own.scenario.ts", "--profile", "fast", "--seed", "taken"], { cwd });

@@ -75,7 +75,7 @@ export default scenario("flood")
   assert.equal(code, 0, stdout + stderr);
 });
 
-test("refuses to keep simulated nodes before it starts anything", async (t) => {
+test("the run command refuses to keep simulated nodes before it starts anything", async (t) => {
   const cwd = folderWithScenario(t);
   const { code, stderr } = await nomosRun(t, ["quick.scenario.ts", "--deployer", "sim", "--keep"], { cwd });
   assert.equal(code, 64);

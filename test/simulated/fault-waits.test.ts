@@ -4,7 +4,7 @@ import { scenario } from "../../lib/index.ts";
 import { foldFaults } from "../../lib/model/evidence/folds/faults.ts";
 import { runVirtually } from "../support/virtual-run.ts";
 
-/** Runs partitions of 4 s at these times, in ms. Returns times from the start of the drive. */
+/** Runs partitions of 4 s at these times, in ms. Returns times relative to the start of the stage `drive`. */
 async function partitionsAt(...times: readonly number[]) {
   const written = scenario("partitions")
     .topologyWith((t) => t.networkFull().validators(3))

@@ -125,7 +125,7 @@ test("a refused transaction is retried on another node", async () => {
   assert.equal(run.verdict, "passed", run.why);
 });
 
-test("an unresponsive node delays neither the generator nor the transactions", async () => {
+test("an unresponsive node delays neither the load generator nor the transactions", async () => {
   const run = await runVirtually(transfers("silence").build(), {
     seed: "silence",
     profile: "fast",

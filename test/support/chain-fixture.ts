@@ -20,7 +20,7 @@ export function leftByRun(folder: string, temporary: string): string[] {
   ];
 }
 
-/** Returns processes with a run's mark in their environment, as `pid command`. */
+/** Returns the processes that have a run's id in their environment, as `pid command`. */
 export function markedProcesses(runId = ""): string[] {
   return processesWith(`NOMOS_RUN_ID=${runId}`);
 }

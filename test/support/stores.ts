@@ -4,7 +4,7 @@ import { decodeBlock } from "../../lib/model/chain/binary.ts";
 import { txHash } from "../../lib/model/chain/suite.ts";
 import type { RunEvent } from "../../lib/model/events/events.ts";
 
-/** A block from a store or the feed, in a form that can be compared. */
+/** A block from a node's store or from the run's recorded events, in a form that can be compared. */
 export interface PlainBlock {
   readonly id: string;
   readonly parent: string;
@@ -28,7 +28,7 @@ export function storedBlocks(folder: string, node: string): ReadonlyMap<string, 
   }
 }
 
-/** Returns every block that the feed recorded, by id. */
+/** Returns every block that the run recorded, by id. */
 export function recordedBlocks(events: readonly RunEvent[]): ReadonlyMap<string, PlainBlock> {
   return new Map(
     events.flatMap((event) =>

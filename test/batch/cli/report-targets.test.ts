@@ -33,7 +33,7 @@ function tell(cwd: string, reporters: readonly string[], third?: string) {
 
 const typeOfLast = (lines: string) => (JSON.parse(lines.trimEnd().split("\n").at(-1) ?? "") as { type: string }).type;
 
-test("writes reports to stdout, stderr, inherited file descriptors and named pipes", async (t) => {
+test("the run command writes reports to stdout, stderr, inherited file descriptors and named pipes", async (t) => {
   const cwd = folder(t);
   execFileSync("mkfifo", [join(cwd, "pipe")]);
   const reader = spawn("sh", ["-c", "sleep 0.5; cat pipe"], { cwd, stdio: ["ignore", "pipe", "inherit"] });
@@ -53,7 +53,7 @@ test("writes reports to stdout, stderr, inherited file descriptors and named pip
   }
 });
 
-test("refuses an unusable report file before the run, and reports a failed write after it", (t) => {
+test("the run command refuses an unusable report file before the run, and reports a failed write after it", (t) => {
   const cwd = folder(t);
   const refused = (reporter: string, said: RegExp) => {
     const { stderr, stdout } = tell(cwd, [reporter]);

@@ -152,7 +152,7 @@ test("the types command refreshes its own declarations and leaves other files al
   assert.deepEqual(readdirSync(elsewhere), []);
 });
 
-test("refuses arguments that name no usable folder or shell", (t) => {
+test("init, types and completion refuse arguments that name no usable folder or shell", (t) => {
   const folder = scratch(t);
   writeFileSync(join(folder, "file"), "");
   for (const [args, message] of [

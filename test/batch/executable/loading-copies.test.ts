@@ -32,7 +32,7 @@ test("a packed scenario includes its settings, and runs after a browser has rena
   }
 });
 
-test("refuses to pack a scenario in UTF-16, and names its encoding", (t) => {
+test("the bundle command refuses to pack a scenario in UTF-16, and names its encoding", (t) => {
   const folder = scratch(t);
   writeFiles(folder, {
     "a.scenario.ts": Buffer.from(`\ufeff${IMPORT} export default ${planNamed('"good"')};`, "utf16le"),
@@ -42,7 +42,7 @@ test("refuses to pack a scenario in UTF-16, and names its encoding", (t) => {
   assert.equal(status, 64);
 });
 
-test("verifies a downloaded executable even if it or its checksum file was renamed", (t) => {
+test("nomos-run verifies a downloaded executable even if it or its checksum file was renamed", (t) => {
   const folder = scratch(t);
   const about = runAlone(folder, "about", "--json").stdout;
   const path = join(folder, "nomos-run-9.9 (1).0-linux");

@@ -35,7 +35,7 @@ describe("unusual input is refused with a clear message, and nothing starts", ()
   });
 
   for (const { what, line, env, says, code: status = 64 } of [...SCENARIO_ROWS, ...LINE_ROWS]) {
-    it(`refuses ${what}`, async () => {
+    it(`nomos-run refuses ${what}`, async () => {
       const { code, stdout, stderr } = await ask(line.split(" "), {
         cwd: folder,
         env: { ...env, HOME: join(folder, "home") },

@@ -80,7 +80,7 @@ test("the convergence check fails when a node is on the common chain but far beh
   assert.equal(judge(recording.closed(40, 20)).outcome, "failed");
 });
 
-test("the convergence check is inconclusive when no fault has ended, or when the window closes before the time limit", () => {
+test("the convergence check is inconclusive if no fault has ended, or if the judged period ends before the time limit", () => {
   const quiet = new Recording(plan).boot().block(1).opened(2, 1).block(2).closed(2, 2);
   assert.match(judge(quiet, 10_000, faulty).summary, /no fault took effect and ended/);
   assert.match(judge(quiet).summary, /^no node was more than 0 slots behind the others, at most 4.2 slots allowed/);

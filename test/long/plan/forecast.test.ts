@@ -15,7 +15,7 @@ import { registry } from "../../unit/plan/registry.ts";
 
 const chaos = await shippedPlan("chaos");
 
-test("the forecast for the chaos scenario has the expected figures", () => {
+test("the forecast for the chaos scenario has the expected values", () => {
   const { forecast } = resolve(chaos, { drawnSeed: "7" }, registry);
   assert.ok(Math.abs(forecast.p - 0.9) < 1e-9);
   assert.ok(Math.abs(forecast.blockIntervalMs - 2_000 / 0.9) < 1e-6);
@@ -66,7 +66,7 @@ test("the settle stage lasts (k + 2) / p slots plus three standard deviations", 
   assert.equal(settleSlots(40, 0.9), 54);
 });
 
-test("computes the capacity of wallets and channels, and how many a given rate needs", () => {
+test("the forecast computes the capacity of wallets and channels, and how many a given rate needs", () => {
   assert.equal(sustainableTxRate(20), 20 / 3);
   for (const rate of [0.1, 1, 5, 6.67]) {
     assert.ok(sustainableTxRate(usersFor(rate)) >= rate);

@@ -70,7 +70,7 @@ async function received(cluster: Cluster, to: string, from: string): Promise<num
   return Number(stdout);
 }
 
-test("limits a node's bandwidth to its peers, also after a restart", async (t) => {
+test("the compose backend limits a node's bandwidth to its peers, also after a restart", async (t) => {
   await using fixture = await startOn(createComposeDeployer({ env: {}, openTransport }), plan);
   const { cluster } = fixture;
   const [a = "", b = "", c = ""] = names;

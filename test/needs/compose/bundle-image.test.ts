@@ -74,7 +74,7 @@ test("build-image packages real nodes from a bundle, with and without a base ima
   assert.equal(docker("ps", "-aq", "--filter", `ancestor=${image}:bundle`), "");
 });
 
-test("explains why an image can't be built from an unusable bundle", async (t) => {
+test("build-image explains why an image can't be built from an unusable bundle", async (t) => {
   const cwd = scratch(t);
   const rows: readonly [what: string, args: readonly string[], says: RegExp][] = [
     ["no bundle", [], /^error NR-TASK-OPTION: task build-image needs a bundle/],

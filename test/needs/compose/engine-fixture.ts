@@ -58,8 +58,8 @@ export async function firstInEngine(kind: Kind, runId: string): Promise<void> {
 }
 
 /**
- * Lists the processes that are left of a run or, if there are none, what is left in an engine. Asking the engine all
- * the time would slow down the guardian's sweep.
+ * Lists the processes that are left of a run or, if there are none, what is left in a Docker Engine. Querying the
+ * engine all the time would slow down the guardian's cleanup.
  */
 async function leftOfRun(runId: string, env: Record<string, string>): Promise<string[]> {
   const processes = markedProcesses(runId);

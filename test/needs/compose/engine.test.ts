@@ -31,14 +31,14 @@ function refusedWithin(ms: number, work: () => Promise<unknown>, code: string, t
   return takesLessThan(ms, () => timed(() => assert.rejects(work, coded(code, text))));
 }
 
-test("connects to the local Docker Engine and reads its version", async () => {
+test("the Docker client connects to the local Docker Engine and reads its version", async () => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   assert.match(engine.version, /^\d+\.\d+/);
   const info = await engine.does("ask for its state", (docker) => docker.info());
   assert.equal(typeof info.Containers, "number");
 });
 
-test("reports a missing Docker Engine within a second, and distinguishes it from an unresponsive one", async (t) => {
+test("the Docker client reports a missing Docker Engine within a second, and distinguishes it from an unresponsive one", async (t) => {
   const folder = folderOf(t);
   const at = (name: string) => connectEngine(engineAddress({ DOCKER_HOST: `unix://${folder}/${name}` }), systemClock);
   const closed = `tcp://127.0.0.1:${await freePort()}`;
@@ -54,7 +54,7 @@ test("reports a missing Docker Engine within a second, and distinguishes it from
   for (const socket of connections) socket.destroy();
 });
 
-test("maps each kind of Docker error to a distinct error code", async () => {
+test("the Docker client maps each kind of Docker error to a distinct error code", async () => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const missing = () =>
     engine.does("create a container", (docker) => docker.createContainer({ Image: "nomos-run-none:1" }));
@@ -69,7 +69,7 @@ test("maps each kind of Docker error to a distinct error code", async () => {
   }
 });
 
-test("resolves the engine's address from contexts and variables as the Docker CLI does", (t) => {
+test("the Docker client resolves the engine's address from contexts and variables as the Docker CLI does", (t) => {
   const folder = folderOf(t);
   const id = createHash("sha256").update("far").digest("hex");
   mkdirSync(join(folder, "contexts/meta", id), { recursive: true });
@@ -94,7 +94,7 @@ test("resolves the engine's address from contexts and variables as the Docker CL
   );
 });
 
-test("negotiates the newest Docker API version that both sides support", () => {
+test("the Docker client negotiates the newest Docker API version that both sides support", () => {
   assert.equal(agreedApi("1.41", "1.12"), "1.41");
   assert.equal(agreedApi("1.52", "1.44"), "1.47");
   assert.equal(agreedApi("1.40", "1.12"), null);

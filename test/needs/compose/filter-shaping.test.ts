@@ -44,7 +44,7 @@ test("a bandwidth limit for one peer doesn't affect other peers", async (t) => {
   assert.deepEqual(await toolsLeft(network), []);
 });
 
-test("refuses a bandwidth limit that the kernel or the tools don't support", async (t) => {
+test("the packet filter refuses a bandwidth limit that the kernel or the tools don't support", async (t) => {
   const own = await toolsFiles(systemClock);
   if (!("files" in own)) return t.skip("iptables or tc isn't installed");
   const files = own.files.filter(({ path }) => !path.endsWith("/tc"));
@@ -59,7 +59,7 @@ test("refuses a bandwidth limit that the kernel or the tools don't support", asy
   });
 });
 
-test("delays packets, or reports that the kernel doesn't support it", async (t) => {
+test("the packet filter delays packets, or reports that the kernel doesn't support it", async (t) => {
   const network = await borrow(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const kernel = await kernelCan(network.engine, { ...network, clock: systemClock });

@@ -76,7 +76,7 @@ async function nothingIsLeft(network: PeerNetwork): Promise<void> {
   for (const { item, gone } of network.inventory) assert.equal(await gone(), true, item.id);
 }
 
-test("silently drops all packets between two peers without affecting other peers", async (t) => {
+test("the packet filter silently drops all packets between two peers without affecting other peers", async (t) => {
   const network = await borrow(t, ["a", "b", "c"]);
   const { filters } = network;
   const [a, b, c] = pick(network.peers);
@@ -153,7 +153,7 @@ test("a loss rate of 0.3 drops about 30% of 2,000 datagrams", async (t) => {
   assert.ok(Math.abs((rule?.dropped ?? 0) - 600) <= 123, `${rule?.dropped} of 2000 were lost`);
 });
 
-test("falls back to legacy iptables if the nftables variant doesn't work", THOROUGH, async (t) => {
+test("the packet filter falls back to legacy iptables if the nftables variant doesn't work", THOROUGH, async (t) => {
   const own = await toolsFiles(systemClock);
   if (!("files" in own) || !own.files.some(({ path }) => path.endsWith("/xtables-legacy-multi"))) {
     return t.skip("legacy iptables isn't installed");
@@ -256,7 +256,7 @@ test("the last filter change wins when three containers are updated concurrently
   await nothingIsLeft(network);
 });
 
-test("reports filter rules that the kernel rejects, and recovers with the next change", async (t) => {
+test("the packet filter reports filter rules that the kernel rejects, and recovers with the next change", async (t) => {
   const network = await borrow(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
@@ -281,7 +281,7 @@ test("reports filter rules that the kernel rejects, and recovers with the next c
   await nothingIsLeft(network);
 });
 
-test("applies filter rules for the maximum number of peers", async (t) => {
+test("the packet filter applies filter rules for the maximum number of peers", async (t) => {
   const network = await borrow(t, ["a"]);
   const [a] = network.peers as [Peer];
   const others = Array.from({ length: MOST_NODES }, (_, i) => a.address.replace(/\d+$/, String(i + 11)));

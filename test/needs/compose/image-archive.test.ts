@@ -64,7 +64,7 @@ test("build-image and docker can load an archive that was built without an engin
   assert.deepEqual(licences, ["ca-certificates", "libc6", "libgcc-s1", "libstdc++6"]);
 });
 
-test("rejects an archive for another architecture or build before loading it", async (t) => {
+test("nomos-run rejects an archive for another architecture or build before loading it", async (t) => {
   const folder = scratch(t);
   const engine = await connectEngine(engineAddress({}), systemClock);
   const text = (path: string, content: string): TarEntry => {

@@ -17,7 +17,7 @@ import { EXECUTABLE, scratch } from "../../support/program.ts";
 const BASH = "/bin/bash";
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" });
 
-test("builds a non-root image that contains only the program and its libraries", async (t) => {
+test("the image builder builds a non-root image that contains only the program and its libraries", async (t) => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const files = await rootFilesOf({ file: BASH, path: "/usr/bin/bash" }, systemClock);
   const wanted = { name: `nomos-run-test-${process.pid}`, files, command: ["/usr/bin/bash"] };
@@ -39,7 +39,7 @@ test("builds a non-root image that contains only the program and its libraries",
   assert.deepEqual(own.toSorted(), ["usr/bin/bash", ...libraries.map((path) => path.slice(1))].toSorted());
 });
 
-test("builds the nomos-run image once and then reuses it", async (t) => {
+test("build-image builds the nomos-run image once and then reuses it", async (t) => {
   const tag = `nomos-run-test-${process.pid}:task`;
   t.after(() => docker("image", "rm", "-f", tag));
   const cwd = scratch(t);
@@ -69,7 +69,7 @@ test("an image keeps a bundled library in the same folder as its program", async
   }
 });
 
-test("adds a node's extra files to its image, including the libraries that extra programs need", async (t) => {
+test("the image builder adds a node's extra files to its image, including the libraries that extra programs need", async (t) => {
   const engine = await connectEngine(engineAddress(process.env), systemClock);
   const folder = scratch(t);
   // The second program needs a library that the first doesn't.

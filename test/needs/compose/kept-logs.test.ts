@@ -106,7 +106,7 @@ test("a container's log stays complete despite heavy output and restarts", async
   );
 });
 
-test("removes only the oldest lines of a full log and adds a note about it", async (t) => {
+test("when a container's log is full, only its oldest lines are removed, and a note says so", async (t) => {
   const folder = scratch(t);
   const path = join(folder, "a.log");
   writeFileSync(path, "what an earlier start said\n");
@@ -136,7 +136,7 @@ test("removes only the oldest lines of a full log and adds a note about it", asy
   await assert.rejects(once(nowhere, "close"), { code: "NR-HOST-WRITE" });
 });
 
-test("warns once when a node's log reaches its limit", THOROUGH, async () => {
+test("nomos-run warns once when a node's log reaches its limit", THOROUGH, async () => {
   const line = "`${'x'.repeat(2 ** 20)}\\n`";
   const program = `for (let i = 0; i < 400; i++) require("fs").writeSync(1, ${line}); console.log("done"); setInterval(() => {}, 1e9)`;
   const chatty: NodeKind = withRendered(standInKind, { files: [], args: ["-e", program] });

@@ -31,7 +31,7 @@ function heldTo(cluster: Cluster, name: string): HeldTo {
   return { Memory, MemorySwap, NanoCpus };
 }
 
-test("limits memory and CPUs, and reports a node that runs out of memory", async () => {
+test("the compose backend limits memory and CPUs, and reports a node that runs out of memory", async () => {
   const plan = standInPlan(2);
   await using run = await startOn(deployer, {
     ...plan,
@@ -76,7 +76,7 @@ test("by default, a node's container has a 1 GiB memory limit and no CPU limit",
   assert.deepEqual([Memory, NanoCpus], [1_024 * MIB, 0]);
 });
 
-test("rejects a CPU limit above the Docker host's number of CPUs", async () => {
+test("the compose backend rejects a CPU limit above the Docker host's number of CPUs", async () => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const machine = Number(execFileSync("docker", ["info", "-f", "{{.NCPU}}"], { encoding: "utf8" }));
   await checkLimits(engine, {});

@@ -69,7 +69,7 @@ test("containerd can run an image that load-image has imported", {
   assert.equal(ctr("run", "--rm", `docker.io/library/${image}`, "said", "/usr/bin/echo", "here"), "here\n");
 });
 
-test("loads an image into each kind of cluster with that cluster's tool", async (t) => {
+test("load-image loads an image into each kind of cluster with that cluster's tool", async (t) => {
   const cwd = scratch(t);
   const image = await smallImage(t);
   const rows = [

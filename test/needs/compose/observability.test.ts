@@ -41,7 +41,7 @@ function queries(): readonly string[] {
   );
 }
 
-test("scrapes a run's nodes with Prometheus, which can answer every dashboard query", {
+test("setup-observability scrapes a run's nodes with Prometheus, which can answer every dashboard query", {
   skip: noPrometheus,
 }, async (t) => {
   const cwd = scratch(t);
@@ -94,7 +94,7 @@ test("scrapes a run's nodes with Prometheus, which can answer every dashboard qu
   }
 });
 
-test("puts the data source and dashboards where Grafana expects them", THOROUGH, async (t) => {
+test("setup-observability puts the data source and dashboards where Grafana expects them", THOROUGH, async (t) => {
   const cwd = scratch(t);
   const port = await freePort();
   const grafanaPort = await freePort();

@@ -12,7 +12,7 @@ test("container cleanup waits for pending Docker requests, and removes what they
   const engine = await connectEngine(engineAddress(process.env), systemClock);
   const runId = `sweep-test-${process.pid}`;
   const make = async () => {
-    // This is long enough for the sweep to find nothing twice in a row.
+    // This delay is long enough for the cleanup to find nothing twice in a row.
     await systemClock.sleep(700);
     await engine.docker.createNetwork({ Name: runId, Labels: { [RUN_LABEL]: runId } });
     throw new Error("a failed request may have created something");

@@ -14,7 +14,7 @@ import { toolsLeft } from "./filter-network.ts";
 
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" }).trim();
 
-test("builds the network tools image only once, with iptables, tc and their libraries", async (t) => {
+test("the compose backend builds the network tools image only once, with iptables, tc and their libraries", async (t) => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   await toolsImage(engine, { clock: systemClock });
   const { name, skipped } = await toolsImage(engine, { clock: systemClock });
@@ -31,7 +31,7 @@ test("builds the network tools image only once, with iptables, tc and their libr
   assert.ok(bytes < 20e6, `${bytes} bytes`);
 });
 
-test("runs the network tools with only CAP_NET_ADMIN, and removes their containers", async (t) => {
+test("the compose backend runs the network tools with only CAP_NET_ADMIN, and removes their containers", async (t) => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const { name: image } = await toolsImage(engine, { clock: systemClock });
   const options = { runId: `tools-${process.pid}`, image, clock: systemClock };

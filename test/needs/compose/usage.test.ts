@@ -7,7 +7,7 @@ import { openTransport, startOn } from "../../process/deployers/start-on.ts";
 import { eventually } from "../../support/eventually.ts";
 import { repeats } from "../../support/repeats.ts";
 
-test("reports a node's resource usage after every start, but not while it is stopped", async () => {
+test("the compose backend reports a node's resource usage after every start, but not while it is stopped", async () => {
   await using run = await startOn(createComposeDeployer({ env: {}, openTransport }), standInPlan(1));
   const { cluster } = run;
   for (let start = 1; start <= repeats({ usual: 2, thorough: 4 }); start++) {
@@ -30,7 +30,7 @@ test("reports a node's resource usage after every start, but not while it is sto
   }
 });
 
-test("reports no resource usage for an exited container, even if Docker returns partial stats", () => {
+test("the compose backend reports no resource usage for an exited container, even if Docker returns partial stats", () => {
   const cpu_stats = { cpu_usage: { total_usage: 2e9 } };
   const first = { stats: { total_rss: 5, total_mapped_file: 1, rss: 4 } };
   const second = { stats: { anon: 7, file_mapped: 2 } };

@@ -29,7 +29,7 @@ function refused(env: Env, code: string, text: RegExp): Promise<void> {
   );
 }
 
-test("connects to Docker over TLS, and says which certificate file is missing", async (t) => {
+test("the Docker client connects to Docker over TLS, and says which certificate file is missing", async (t) => {
   const { url, certificates } = await secureEngine(t);
   const env = { DOCKER_HOST: url, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certificates };
   assert.match((await reach(env)).version, /^\d+\.\d+/);
@@ -57,7 +57,7 @@ test("connects to Docker over TLS, and says which certificate file is missing", 
   );
 });
 
-test("ignores DOCKER_CERT_PATH when the connection doesn't use TLS", async (t) => {
+test("the Docker client ignores DOCKER_CERT_PATH when the connection doesn't use TLS", async (t) => {
   const url = await plainEngine(t);
   const before = { ...process.env };
   t.after(() => {
@@ -73,7 +73,7 @@ test("ignores DOCKER_CERT_PATH when the connection doesn't use TLS", async (t) =
   assert.equal(signal.aborted, true);
 });
 
-test("reads DOCKER_CLIENT_TIMEOUT as a time limit in seconds", async () => {
+test("the Docker client reads DOCKER_CLIENT_TIMEOUT as a time limit in seconds", async () => {
   const address = (seconds: string) => engineAddress({ DOCKER_CLIENT_TIMEOUT: seconds });
   assert.equal(address("120").patienceMs, 120_000);
   assert.equal(address("0.5").patienceMs, 500);
@@ -86,7 +86,7 @@ test("reads DOCKER_CLIENT_TIMEOUT as a time limit in seconds", async () => {
   }
 });
 
-test("parses addresses as Docker does, and rejects a password without printing it", () => {
+test("the Docker client parses addresses as Docker does, and rejects a password without printing it", () => {
   const at = (url: string) => tcpPlace(engineAddress({ DOCKER_HOST: url }));
   assert.deepEqual(at("tcp://[::1]:80"), { host: "::1", port: 80 });
   assert.deepEqual(at("tcp://far.example"), { host: "far.example", port: 2375 });
@@ -139,7 +139,7 @@ test("Podman is rejected as an engine, flagged by doctor, and skipped when listi
 /** Number of simultaneous connections of a network with about twenty nodes. */
 const MANY = 40;
 
-test("shares one login for all connections to an engine over ssh", async (t) => {
+test("the Docker client shares one login for all connections to an engine over ssh", async (t) => {
   const { url, env, logins } = await sshServer(t);
   process.env["PATH"] = env["PATH"];
   const engine = await reach({ DOCKER_HOST: url });
@@ -151,7 +151,7 @@ test("shares one login for all connections to an engine over ssh", async (t) => 
   stop.abort();
 });
 
-test("falls back to one ssh login per connection, within MaxStartups, if sshd doesn't forward sockets", async (t) => {
+test("the Docker client falls back to one ssh login per connection, within MaxStartups, if sshd doesn't forward sockets", async (t) => {
   const { url, env, logins } = await sshServer(t, ["AllowStreamLocalForwarding no", "MaxStartups 5"]);
   process.env["PATH"] = env["PATH"];
   const engine = await reach({ DOCKER_HOST: url });

@@ -78,7 +78,7 @@ test("large responses to POST requests arrive whole through the API server", asy
   }
 });
 
-test("reports a missing pod even if the API server answers before it has read a large request", async () => {
+test("the k8s backend reports a missing pod even if the API server answers before it has read a large request", async () => {
   const api = await KubeApi.connect(CLUSTER_ENV, systemClock);
   const node = new NodeProxy(api, "default").transport("validator-0", "absent");
   const request = { server: "api", method: "POST", path: "/", body: "x".repeat(2 ** 21), timeoutMs: 20_000 } as const;

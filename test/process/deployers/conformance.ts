@@ -61,7 +61,7 @@ export function conformance(backend: BackendUnderTest): void {
 
 function contract(backend: BackendUnderTest): void {
   const { commandLine } = backend;
-  if (commandLine) it("stops and starts a node for the control API", (t) => takesCalls(t, commandLine));
+  if (commandLine) it("the backend stops and starts a node for the control API", (t) => takesCalls(t, commandLine));
 
   it("the backend copies the state of one node to another", () => copiesStates(backend.start));
 
@@ -177,7 +177,7 @@ function contract(backend: BackendUnderTest): void {
     assert.equal((await cluster.observe("validator-1")).alive, true);
   });
 
-  it("sends SIGKILL after 5 s to a node that ignores SIGTERM", async () => {
+  it("the backend sends SIGKILL after 5 s to a node that ignores SIGTERM", async () => {
     await using run = await backend.start(standInPlan(1, "validator-0"));
     const { cluster } = run;
     await takesLessThan(8_000, async (attempt) => {
@@ -242,7 +242,7 @@ function contract(backend: BackendUnderTest): void {
 
   const { sharedPorts } = backend;
   if (sharedPorts)
-    it("reports within 5 s that another program uses a stopped node's port", async () => {
+    it("the backend reports within 5 s that another program uses a stopped node's port", async () => {
       await using run = await backend.start(standInPlan(2));
       const { cluster } = run;
       await startsSaid(cluster, "validator-1");

@@ -62,7 +62,7 @@ test("released addresses can be reserved again immediately", async () => {
   await second.release();
 });
 
-test("names the process that holds an address if no free addresses are left", async () => {
+test("the local backend names the process that holds an address if no free addresses are left", async () => {
   const [only] = loopbackCandidates(own("crowded"), names(1));
   assert.ok(only);
   const { host, testingPort } = only.nodes[0] ?? assert.fail();
@@ -89,7 +89,7 @@ test("the local backend refuses more nodes than there are addresses", () => {
   }
 });
 
-test("refuses to plan a network with more nodes than the machine has addresses for", () => {
+test("planning refuses a network with more nodes than the machine has addresses for", () => {
   const local = createLocalDeployer({ openTransport: () => assert.fail("nothing is started") });
   const planned = (validators: number) =>
     resolve(

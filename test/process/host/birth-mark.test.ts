@@ -13,7 +13,7 @@ import { composeRunId, readRunId } from "../../../lib/host/run-folder/run-id.ts"
 
 const onLinux = { skip: process.platform !== "linux" && "only Linux has these limits" };
 
-test("parses a run id, and rejects any other string", () => {
+test("nomos-run parses a run id, and rejects any other string", () => {
   for (const parts of [
     { wallMs: 1, suffix: 0 },
     { wallMs: Date.UTC(2026, 10, 23, 14, 33, 52, 123), suffix: 2 ** 30 - 1 },

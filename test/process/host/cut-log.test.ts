@@ -49,7 +49,7 @@ function numbersIn(path: string): number[] {
 
 const LINES = 1_500_000;
 
-test("keeps a fast-growing log below its size limit without losing lines from the middle", async (t) => {
+test("log truncation keeps a fast-growing log below its size limit without losing lines from the middle", async (t) => {
   const path = join(scratch(t, tmpdir()), "node.log");
   let isOver = false;
   const writing = flood(path, LINES, MOST).then(() => {
@@ -72,7 +72,9 @@ test("keeps a fast-growing log below its size limit without losing lines from th
 
 // An in-memory file system can't remove a range from a file.
 const MEMORY = "/dev/shm";
-test("keeps the newest lines of a log on an in-memory file system", { skip: !existsSync(MEMORY) }, async (t) => {
+test("log truncation keeps the newest lines of a log on an in-memory file system", {
+  skip: !existsSync(MEMORY),
+}, async (t) => {
   const path = join(scratch(t, MEMORY), "node.log");
   await flood(path, 300_000);
   assert.equal(await cutLog(path, MOST), true);
@@ -82,7 +84,7 @@ test("keeps the newest lines of a log on an in-memory file system", { skip: !exi
   assert.deepEqual(numbersIn(path).slice(-2), [299_999, 300_000]);
 });
 
-test("leaves a short or missing log alone, and truncates a log that has no newlines", async (t) => {
+test("log truncation leaves a short or missing log alone, and truncates a log that has no newlines", async (t) => {
   const path = join(scratch(t, tmpdir()), "node.log");
   assert.equal(await cutLog(path, MOST), false);
   appendFileSync(path, "x".repeat(BEGIN_AT));

@@ -11,7 +11,7 @@ import { watchMachine } from "../../../lib/host/machine/machine-watch.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { SLOW } from "../../support/marks.ts";
 
-test("reports load as the share of CPU time spent working", async () => {
+test("the load monitor reports load as the share of CPU time spent working", async () => {
   const begun = systemClock.now();
   const load = measureProcessors();
   // Burn one second of CPU time, however long that takes.
@@ -49,7 +49,7 @@ test("the load monitor reads each process once a second, however many nodes run 
   assert.ok(reads() <= seconds + 0.001, `${reads()} reads in ${seconds} s`);
 });
 
-test("detects that a node is starved of CPU even if its main thread is idle", SLOW, async (t) => {
+test("the load monitor detects that a node is starved of CPU even if its main thread is idle", SLOW, async (t) => {
   if (process.platform !== "linux") return t.skip("only Linux tells how long threads wait");
   // Real nodes do their work in other threads. This one runs two busy threads per core.
   const program = `const { Worker } = require("node:worker_threads");

@@ -226,7 +226,7 @@ test("cleanup reports the processes that it couldn't kill", async () => {
   await cleanRun({ runId, clock: systemClock });
 });
 
-test("lists the runs on this machine, and distinguishes leftovers from active runs", async () => {
+test("nomos-run lists the runs on this machine, and distinguishes leftovers from active runs", async () => {
   const [left, running] = [newRun(), newRun()];
   const own = identify(process.pid);
   assert.ok(own);

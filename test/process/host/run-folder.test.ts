@@ -54,7 +54,7 @@ test("twenty concurrent runs get separate folders, and the `latest` link points 
   assert.equal(readFileSync(join(folders[0]?.path ?? "", "run.json"), "utf8"), '{\n  "verdict": "passed"\n}\n');
 });
 
-test("never reuses an existing run folder", async () => {
+test("a run never reuses an existing run folder", async () => {
   const root = join(lab, "taken");
   mkdirSync(join(root, "runs/one/logs"), { recursive: true });
   writeFileSync(join(root, "runs/one/run.json"), "evidence");
@@ -64,7 +64,7 @@ test("never reuses an existing run folder", async () => {
   assert.equal(readFileSync(join(root, "runs/one/run.json"), "utf8"), "evidence");
 });
 
-test("doesn't replace `latest` if it isn't a symbolic link", async () => {
+test("a run doesn't replace `latest` if it isn't a symbolic link", async () => {
   const root = join(lab, "foreign");
   mkdirSync(root);
   writeFileSync(join(root, "latest"), "mine");
@@ -75,7 +75,7 @@ test("doesn't replace `latest` if it isn't a symbolic link", async () => {
   assert.equal(readFileSync(join(root, "latest"), "utf8"), "mine");
 });
 
-test("reports a coded error if the output folder's path is a file", async () => {
+test("a run reports a coded error if the output folder's path is a file", async () => {
   const root = join(lab, "file");
   writeFileSync(root, "");
   await assert.rejects(createRunFolder({ root, nextId: () => "one" }), coded("NR-HOST-WRITE", /ENOTDIR/));
@@ -150,7 +150,7 @@ async function fill(writer: LineWriter): Promise<void> {
   });
 }
 
-test("replaces a file atomically, with the requested permissions", async () => {
+test("a file is replaced atomically, and gets the requested permissions", async () => {
   const path = join(lab, "secret");
   await writeFileAtomically(path, "one", 0o600);
   await writeFileAtomically(path, "two", 0o600);

@@ -113,7 +113,7 @@ test("the signing thread never presigns more transfers than the limit", async (t
   assert.equal(ahead.waiting, 15);
 });
 
-test("reports a coded error if the signing thread is killed, but not if it is closed normally", async () => {
+test("the runner reports a coded error if the signing thread is killed, but not if it is closed normally", async () => {
   const closed = startSigningAhead(walletsOf(2));
   await closed.close();
   assert.equal(closed.failed.aborted, false);

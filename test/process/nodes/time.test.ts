@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { timeServerFor } from "../../../lib/nodes/real/time.ts";
 
-test("refuses to pause real nodes that can't reach a time server", async () => {
+test("a run refuses to pause real nodes if they can't reach its time server", async () => {
   // This address is never assigned, so this machine can't listen on it.
   const gateway = "198.19.255.1";
   assert.equal(await timeServerFor({ gateway, needs: ["node.restart"] }), null);

@@ -16,7 +16,7 @@ export const nested = plan("nested", deep);
 export const wild = plan("wild", { text: "\\u009b31m\\u202e ##[error]forged" });
 `;
 
-test("refuses passwords and deep nesting in a plan, and escapes control characters in its output", async (t) => {
+test("the plan command refuses passwords and deep nesting in a plan, and escapes control characters in its output", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
   const said = async (...args: string[]) => {

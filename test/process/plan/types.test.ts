@@ -45,7 +45,7 @@ const FINE = [
   's.withWorkload({ name: "mine", options: { a: [1, null] }, needs: ["node.stop"], start: async (ctx) => { await ctx.clock.sleep(5, ctx.signal); } });',
 ];
 
-test("reports typos in scenarios as compile errors, but accepts all examples", async (t) => {
+test("the type checker reports typos in scenarios as compile errors, but accepts all examples", async (t) => {
   const folder = scratch(t);
   const header = 'import { scenario } from "nomos-run"; const s = scenario("typed");';
   await writeFile(join(folder, "typos.ts"), [header, ...TYPOS].join("\n"));

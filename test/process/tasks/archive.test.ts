@@ -39,7 +39,7 @@ async function refused(work: Promise<unknown>, message: RegExp): Promise<void> {
   });
 }
 
-test("unpacks an archive made by tar(1), keeping modes and links and stripping the top folder", async (t) => {
+test("the archive reader unpacks an archive made by tar(1), keeping modes and links and stripping the top folder", async (t) => {
   const { source, into, path } = prepare(t);
   mkdirSync(join(source, "top/bin"), { recursive: true });
   writeFileSync(join(source, "top/bin/tool"), "#!/bin/sh\n");
@@ -52,7 +52,7 @@ test("unpacks an archive made by tar(1), keeping modes and links and stripping t
   assert.equal(readlinkSync(join(into, "link")), "bin/tool");
 });
 
-test("refuses archive entries and links that point outside the target folder", async (t) => {
+test("the archive reader refuses archive entries and links that point outside the target folder", async (t) => {
   const { folder, source, into, path } = prepare(t);
   tar(source, path, "--transform=s,^,../,", "f");
   await refused(unpackTar(path, into), /\.\.\/f/);
@@ -67,7 +67,7 @@ test("refuses archive entries and links that point outside the target folder", a
   assert.deepEqual(readdirSync(folder).toSorted(), ["a.tar.gz", "into", "source"]);
 });
 
-test("refuses to unpack a file through a link that points outside the target folder", async (t) => {
+test("the archive reader refuses to unpack a file through a link that points outside the target folder", async (t) => {
   const { folder, source, into, path } = prepare(t);
   mkdirSync(join(folder, "victim"));
   symlinkSync(join(folder, "victim"), join(source, "d"));
@@ -78,7 +78,7 @@ test("refuses to unpack a file through a link that points outside the target fol
   assert.deepEqual(readdirSync(join(folder, "victim")), []);
 });
 
-test("refuses pipes, damaged archives and files that aren't archives", async (t) => {
+test("the archive reader refuses pipes, damaged archives and files that aren't archives", async (t) => {
   const { source, into, path } = prepare(t);
   execFileSync("mkfifo", [join(source, "pipe")]);
   tar(source, path, "pipe");

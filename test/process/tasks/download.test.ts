@@ -46,30 +46,34 @@ async function rejects(work: Promise<unknown>, code: ErrorCode, message: RegExp)
 
 const ranges = async (server: FileServer) => (await server.requests()).map(({ range }) => range);
 
-test("completes a download despite dropped connections, server errors and a file that changes", SLOW, async (t) => {
-  const { folder, body, server, path, get } = await prepare(t);
-  const digest = execFileSync("sha256sum", [join(folder, "file.bin")], { encoding: "utf8" }).split(" ")[0] ?? "";
-  const asked = async (plan: string) =>
-    (await server.requests()).filter(({ url }) => url === `/${plan}/file.bin`).map(({ range }) => range);
-  for (const [plan, expected] of [
-    ["good", [null]],
-    ["cut", [null, "bytes=60000-", "bytes=120000-", "bytes=180000-"]],
-    ["whole", [null, null]],
-    ["changing", [null, "bytes=150000-"]],
-    ["failing", [null, null, null]],
-    ["chunked", [null, null]],
-    ["wrongpart", [null, "bytes=150000-", null]],
-    ["slow", [null]],
-    ["redirect", [null]],
-    ["busy", [null, null]],
-  ] as const) {
-    assert.deepEqual(await get(plan, { sha256: digest }), { bytes: BYTES, sha256: digest }, plan);
-    assert.ok(readFileSync(path).equals(body), plan);
-    assert.deepEqual(await asked(plan), expected, plan);
-  }
-});
+test(
+  "the downloader completes a download despite dropped connections, server errors and a file that changes",
+  SLOW,
+  async (t) => {
+    const { folder, body, server, path, get } = await prepare(t);
+    const digest = execFileSync("sha256sum", [join(folder, "file.bin")], { encoding: "utf8" }).split(" ")[0] ?? "";
+    const asked = async (plan: string) =>
+      (await server.requests()).filter(({ url }) => url === `/${plan}/file.bin`).map(({ range }) => range);
+    for (const [plan, expected] of [
+      ["good", [null]],
+      ["cut", [null, "bytes=60000-", "bytes=120000-", "bytes=180000-"]],
+      ["whole", [null, null]],
+      ["changing", [null, "bytes=150000-"]],
+      ["failing", [null, null, null]],
+      ["chunked", [null, null]],
+      ["wrongpart", [null, "bytes=150000-", null]],
+      ["slow", [null]],
+      ["redirect", [null]],
+      ["busy", [null, null]],
+    ] as const) {
+      assert.deepEqual(await get(plan, { sha256: digest }), { bytes: BYTES, sha256: digest }, plan);
+      assert.ok(readFileSync(path).equals(body), plan);
+      assert.deepEqual(await asked(plan), expected, plan);
+    }
+  },
+);
 
-test("reconnects and resumes when a server stops sending", SLOW, async (t) => {
+test("the downloader reconnects and resumes when a server stops sending", SLOW, async (t) => {
   const { body, server, path } = await prepare(t);
   const retries: string[] = [];
   const silenceMs = 30_000;
@@ -105,7 +109,7 @@ test("a download waits as long as a rate limit asks, and reports a rate limit th
   await assert.rejects(get("exhausted"), { code: "NR-HOST-DOWNLOAD", hint: /rate limit is used up/ });
 });
 
-test("reports the URL and the server's answer when a download fails", SLOW, async (t) => {
+test("the downloader reports the URL and the server's answer when a download fails", SLOW, async (t) => {
   const { server, get } = await prepare(t);
   await rejects(
     get("missing"),
@@ -133,7 +137,7 @@ test("reports the URL and the server's answer when a download fails", SLOW, asyn
   );
 });
 
-test("stops a download immediately when it is aborted", async (t) => {
+test("the downloader stops a download immediately when it is aborted", async (t) => {
   const { get } = await prepare(t);
   const abort = new AbortController();
   const reason = new Error("enough");
@@ -141,7 +145,7 @@ test("stops a download immediately when it is aborted", async (t) => {
   await assert.rejects(work, reason);
 });
 
-test("reports an error if the disk fills up during a download", {
+test("the downloader reports an error if the disk fills up during a download", {
   skip: process.getuid?.() !== 0 ? "needs root to mount a small disk" : false,
 }, async (t) => {
   const { folder, get } = await prepare(t);

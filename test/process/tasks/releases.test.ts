@@ -54,7 +54,7 @@ async function github(t: TestContext, files: Record<string, string>, token = "")
   return { asked, notes, get };
 }
 
-test("downloads a public file without GITHUB_TOKEN if GitHub refuses the token", async (t) => {
+test("the downloader downloads a public file without GITHUB_TOKEN if GitHub refuses the token", async (t) => {
   for (const status of [401, 403, 404]) {
     const { asked, notes, get } = await github(t, { [RAW]: CONTENT }, `expired-${status}`);
     assert.equal(await get(RAW), CONTENT);
@@ -64,14 +64,14 @@ test("downloads a public file without GITHUB_TOKEN if GitHub refuses the token",
   }
 });
 
-test("sends GITHUB_TOKEN only to GitHub, and only encrypted", async (t) => {
+test("the downloader sends GITHUB_TOKEN only to GitHub, and only encrypted", async (t) => {
   const others = [RAW.replace("https:", "http:"), "https://files.test/params"];
   const { asked, get } = await github(t, Object.fromEntries([RAW, ...others].map((url) => [url, CONTENT])), "good");
   for (const url of [RAW, ...others]) await get(url);
   assert.deepEqual(asked, [`${RAW} Bearer good`, ...others]);
 });
 
-test("compares a release's file with the digest that GitHub lists, unless the user gives one", async (t) => {
+test("the downloader compares a release's file with the digest that GitHub lists, unless the user gives one", async (t) => {
   const good = await github(t, { [ASSET]: CONTENT, [API]: listing(`sha256:${SHA256}`) });
   assert.deepEqual([await good.get(ASSET), good.asked, good.notes], [CONTENT, [ASSET, API], []]);
   const bad = await github(t, { [ASSET]: CONTENT, [API]: listing(`sha256:${"0".repeat(64)}`) });
@@ -79,7 +79,7 @@ test("compares a release's file with the digest that GitHub lists, unless the us
   assert.equal(await bad.get(ASSET, SHA256), CONTENT);
 });
 
-test("says that a release's file wasn't verified if GitHub lists no digest", async (t) => {
+test("the downloader says that a release's file wasn't verified if GitHub lists no digest", async (t) => {
   for (const api of [{}, { [API]: listing(null) }, { [API]: "<html>" }]) {
     const { notes, get } = await github(t, { [ASSET]: CONTENT, ...api });
     assert.equal(await get(ASSET), CONTENT);

@@ -18,7 +18,7 @@ import { until } from "./support/program.ts";
 const clock = systemClock;
 const signal = new AbortController().signal;
 
-test("quotes words so that sh and our own parser read them back unchanged", () => {
+test("a task's shell quotes words so that sh and our own parser read them back unchanged", () => {
   const word = fc.string({ unit: "grapheme-ascii", minLength: 0, maxLength: 12 });
   fc.assert(
     fc.property(fc.array(word, { minLength: 1, maxLength: 4 }), (words) => {
@@ -30,7 +30,7 @@ test("quotes words so that sh and our own parser read them back unchanged", () =
   );
 });
 
-test("refuses commands with shell syntax if no shell is installed", () => {
+test("a task's shell refuses commands with shell syntax if no shell is installed", () => {
   for (const line of ["a | b", "a > b", "$HOME", "a; b", "ls *", "A=1 b", "a 'b", "a && b", 'a "b"', "", "a `b`"]) {
     assert.throws(
       () => commandWords(line),
@@ -41,7 +41,7 @@ test("refuses commands with shell syntax if no shell is installed", () => {
   assert.deepEqual(commandWords("cargo build -p a 'b c' --x=1"), ["cargo", "build", "-p", "a", "b c", "--x=1"]);
 });
 
-test("runs commands in bash, or in sh if there is no bash", async (t) => {
+test("a task's shell runs commands in bash, or in sh if there is no bash", async (t) => {
   const folder = scratch(t);
   mkdirSync(join(folder, "bin"));
   symlinkSync("/bin/sh", join(folder, "bin/sh"));
@@ -57,7 +57,7 @@ test("runs commands in bash, or in sh if there is no bash", async (t) => {
   }
 });
 
-test("runs plain programs without any shell", {
+test("a task's shell runs plain programs without any shell", {
   skip: process.getuid?.() !== 0 ? "needs root" : false,
 }, (t) => {
   const folder = scratch(t);
@@ -87,7 +87,7 @@ test("runs plain programs without any shell", {
   assert.equal(stdout, "one two three\nNR-HOST-NO-SHELL\n", stderr);
 });
 
-test("reports a failed command with its last lines of output", async () => {
+test("a task's shell reports a failed command with its last lines of output", async () => {
   const lines: string[] = [];
   const { $ } = openShell({ folder: "/", env: process.env, clock, signal, onLine: (line) => lines.push(line) });
   const thrown = await $`echo first; printf 'sec'; printf 'ond\n'; echo bad >&2; exit 3`.catch(

@@ -12,7 +12,7 @@ import { undisturbed } from "../../support/undisturbed.ts";
 /** A single node makes no forks, so its blocks may come quickly and soon be final. */
 const env = { CONSENSUS_SECURITY_PARAM: "2", CONSENSUS_ACTIVE_SLOT_COEFF: "0.9" };
 
-it("attaches to real nodes that stay up, and takes them down", (t) =>
+it("a run can attach to real nodes that were left running, and down removes them afterwards", (t) =>
   undisturbed(t, async (cwd) => {
     const scenario = (name: string, load: string) =>
       writeFileSync(
@@ -77,7 +77,7 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
     assert.deepEqual(markedProcesses(network.run), []);
   }));
 
-it("attaches read-only to December 2025 nodes without needing their binaries", (t) =>
+it("a run can attach read-only to nodes of December 2025 without needing their binaries", (t) =>
   undisturbed(t, async (cwd) => {
     const path = join(cwd, "december.scenario.ts");
     const december = (load: string) => `import { scenario } from "nomos-run";

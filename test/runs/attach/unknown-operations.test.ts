@@ -48,7 +48,7 @@ async function foreignNode(t: TestContext): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-it("follows foreign nodes whose blocks have unknown operations, and warns once", MAIN_PATH, (t) =>
+it("the runner follows foreign nodes whose blocks have unknown operations, and warns once", MAIN_PATH, (t) =>
   undisturbed(t, async (cwd) => {
     writeFileSync(
       join(cwd, "watch.scenario.ts"),

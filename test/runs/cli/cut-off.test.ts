@@ -15,7 +15,7 @@ async function listed(t: TestContext, cwd: string) {
   return { verdict: newest?.["verdict"], name: newest?.["name"], seed: newest?.["seed"] };
 }
 
-test("lists a killed run with its seed, and replays it", async (t) => {
+test("nomos-run lists a killed run with its seed, and replays it", async (t) => {
   const cwd = scratch(t);
   const run = start(t, [scenario("smoke"), "--profile", "fast", "--seed", "killed one", "--duration", "5m"], { cwd });
   await awaitEvent(cwd, "a started node", (event) => event.type === "node.started");

@@ -15,7 +15,7 @@ describe("help and version", { concurrency: 4 }, () => {
     assert.match(stdout, /^nomos-run 1\.1\.0 \([0-9a-f]{12}\+?, [0-9a-f]{12}\) \w+-\w+ Node \d+\.\d+\.\d+\n$/);
   });
 
-  it("shows help and exits with 64 when no command is given", async (t) => {
+  it("nomos-run shows help and exits with 64 when no command is given", async (t) => {
     const { code, stdout } = await nomosRun(t, [], { cwd });
     assert.equal(code, 64);
     assert.match(stdout, /^Usage:\n {2}\$ nomos-run <scenario\.ts>/);

@@ -26,7 +26,7 @@ function runIn(t: TestContext, command: string, ...args: string[]) {
   return { errors, started, left: inventory.created - inventory.removed };
 }
 
-test("reports a low open-file limit before any node starts", (t) => {
+test("a run reports a low open-file limit before any node starts", (t) => {
   const { errors, started, left } = runIn(t, "sh", "-c", 'ulimit -n 32; exec "$0" "$@"');
   assert.deepEqual([errors.length, errors[0]?.code, started, left], [1, "NR-HOST-OPEN-FILES", 0, 0]);
   assert.match(
@@ -37,7 +37,7 @@ test("reports a low open-file limit before any node starts", (t) => {
 
 const canUnshare = process.platform === "linux" && spawnSync("unshare", ["--net", "true"]).status === 0;
 
-test("fails immediately if the loopback device is down", { skip: !canUnshare && "needs root on Linux" }, (t) => {
+test("a run fails immediately if the loopback device is down", { skip: !canUnshare && "needs root on Linux" }, (t) => {
   const { errors, started, left } = runIn(t, "unshare", "--net");
   assert.deepEqual([errors.length, errors[0]?.code, started, left], [1, "NR-HOST-LOOPBACK", 0, 0]);
   assert.match(errors[0]?.hint ?? "", /ip link set lo up/);

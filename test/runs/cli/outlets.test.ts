@@ -108,7 +108,7 @@ for (const [protocol, [path, serve]] of Object.entries(RECEIVERS)) {
   });
 }
 
-test("sends no traces if OpenTelemetry is turned off, or its protocol is unknown", async (t) => {
+test("nomos-run sends no traces if OpenTelemetry is turned off, or its protocol is unknown", async (t) => {
   let requests = 0;
   const server = createServer((_request, response) => response.end(String(++requests)));
   const NOMOS_OTLP_ENDPOINT = `http://127.0.0.1:${await portOf(t, server)}`;
@@ -133,7 +133,7 @@ test("the metrics server accepts an IPv6 address", async (t) => {
   assert.match(stderr, hasIpv6 ? /metrics are at http:\/\/\[::1\]:\d+\/metrics/ : /can't use \[::1\]:0/);
 });
 
-test("warns when traces and metrics can't be delivered, and prints the endpoints", async (t) => {
+test("nomos-run warns when traces and metrics can't be delivered, and prints the endpoints", async (t) => {
   const url = `http://127.0.0.1:${await portOf(
     t,
     createServer((_request, response) => response.writeHead(400).end()),
@@ -152,7 +152,7 @@ test("warns when traces and metrics can't be delivered, and prints the endpoints
   );
 });
 
-test("refuses a metrics port that is in use or out of range", async (t) => {
+test("the run command refuses a metrics port that is in use or out of range", async (t) => {
   for (const port of [String(await portOf(t, createServer())), "70000"]) {
     const { code, stderr } = await run(t, {}, "--metrics-port", port);
     assert.equal(code, 64);

@@ -8,7 +8,7 @@ import { awaitEvent, latestRun, nomosRun, readReport, scenario, scratch, start }
 
 const FAST = ["--profile", "fast", "--seed", "judged-right"];
 
-test("fails a run, and names the node, if a node is killed by hand", async (t) => {
+test("the runner fails a run, and names the node, if a node is killed by hand", async (t) => {
   const cwd = scratch(t);
   const run = start(t, [scenario("smoke"), ...FAST, "--set", "consensus.k=10"], { cwd });
   const started = await awaitEvent(

@@ -40,7 +40,7 @@ export default scenario("greedy").topologyWith((t) => t.validators(2)).withNodeK
   .withWorkload({ name: "tells", async start() { writeFileSync(DRIVEN, ""); } }).withRunDuration("10s").build();
 `;
 
-test("names a port that another program has taken, even if the node exits with an ordinary code", async (t) => {
+test("a run names a port that another program has taken, even if the node exits with an ordinary code", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "greedy.scenario.ts"), GREEDY);
   const { code, stdout, stderr } = await nomosRun(t, ["greedy.scenario.ts"], { cwd });

@@ -20,7 +20,7 @@ export default scenario("reported")
   .build();
 `;
 
-test("writes plain, JSON, JUnit and GitHub reports for the same run", MAIN_PATH, (t) =>
+test("the run command writes plain, JSON, JUnit and GitHub reports for the same run", MAIN_PATH, (t) =>
   undisturbed(t, async (cwd) => {
     const summary = join(cwd, "summary.md");
     writeFileSync(join(cwd, "reported.scenario.ts"), SCENARIO);

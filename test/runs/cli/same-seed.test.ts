@@ -45,7 +45,7 @@ test("two parallel runs with the same seed have the same plan digest and fault s
   const schedules = runs.map((run) =>
     readEvents(run).flatMap((event) =>
       event.type === "fault.planned"
-        ? // The drive begins when the network is ready, so compare times relative to the first fault.
+        ? // The workloads begin whenever the network is ready, so compare times relative to the first fault.
           [{ fault: event.fault, kind: event.kind, target: event.target, at: event.at }]
         : [],
     ),

@@ -44,7 +44,7 @@ test("a run prints a shell command that repeats it", async (t) => {
   assert.equal(readReport(latestRun(cwd)).planDigest, readReport(first).planDigest);
 });
 
-test("labels matrix runs with their values, prints a summary, and reruns the failed ones", async (t) => {
+test("the run command labels matrix runs with their values, prints a summary, and reruns the failed ones", async (t) => {
   const cwd = withScenario(scratch(t));
   const matrix = ["--matrix", "seed=<good>,bad", "--matrix", "consensus.k=10,11", "--jobs", "2"];
   const reporters = ["plain", "junit=junit.xml", "json=all.json", "github"].flatMap((name) => ["--reporter", name]);
@@ -82,7 +82,7 @@ test("labels matrix runs with their values, prints a summary, and reruns the fai
   );
 });
 
-test("forwards Ctrl-C to running jobs and starts no new ones", async (t) => {
+test("the run command forwards Ctrl-C to running jobs and starts no new ones", async (t) => {
   const cwd = withScenario(scratch(t));
   const { child, finished } = start(t, [...RUN, "--duration", "10h", "--repeat", "5", "--jobs", "2"], { cwd });
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
@@ -93,7 +93,7 @@ test("forwards Ctrl-C to running jobs and starts no new ones", async (t) => {
   assert.ok(readdirSync(join(cwd, ".nomos-run/runs")).length <= 2);
 });
 
-test("stores a redacted copy of the scenario, so that recheck and replay work on a copied run folder", async (t) => {
+test("nomos-run stores a redacted copy of the scenario, so that recheck and replay work on a copied run folder", async (t) => {
   const [home, cwd] = [withScenario(scratch(t)), scratch(t)];
   await nomosRun(t, [...RUN, "--seed", "bad"], { cwd: home, env: { MY_TOKEN: "canary-3-of-variable" } });
   cpSync(latestRun(home), join(cwd, "sent"), { recursive: true });

@@ -50,7 +50,7 @@ test("a run's address reservation isn't reported as a leftover if the next run t
   assert.deepEqual(left, []);
 });
 
-test("names the process that holds a node's port if the node's first start fails", async () => {
+test("the local backend names the process that holds a node's port if the node's first start fails", async () => {
   const thief = createServer();
   await using run = await startLocal(standInPlan(2), loopbackCandidates, async ({ nodes: [, node] }) => {
     thief.listen({ host: node?.host ?? "", port: node?.peerPort ?? 0 });

@@ -46,7 +46,7 @@ require("node:net").createServer().listen(port, host, () => require("node:fs").w
 
 // A run waits a minute for a node that doesn't answer, which the fast clock skips.
 describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
-  it("reports a node that has the state of another network", async (t) => {
+  it("a run reports a node that has the state of another network", async (t) => {
     const cwd = scratch(t);
     const state = join(cwd, "kept");
     mkdirSync(state);
@@ -54,7 +54,7 @@ describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
     assert.match(await whyOf(t, cwd, LOGOS_NODE, [], state), /^validator-0 continues the chain of another network/);
   });
 
-  it("reports that another program has taken a node's API port", async (t) => {
+  it("a run reports that another program has taken a node's API port", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "take-port.cjs"), TAKE_PORT);
     const quicker = `"${process.execPath}" ${cwd}/take-port.cjs & until [ -e taken ]; do sleep 0.1; done; exec ${LOGOS_NODE} "$@"`;
@@ -63,7 +63,7 @@ describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
     assert.match(why, /the last errors in its log:(\n.*)+Failed to bind to address \S+: Address already in use/);
   });
 
-  it("reports a node that never answers", THOROUGH, async (t) => {
+  it("a run reports a node that never answers", THOROUGH, async (t) => {
     const cwd = scratch(t);
     const why = await whyOf(t, cwd, program(cwd, "exec sleep 600"), STEADY_CLOCK);
     assert.match(why, /gave up waiting for validator-0 to be ready after \S+; last seen: can't reach validator-0/);

@@ -47,7 +47,7 @@ function prepare(t: TestContext) {
   return { cwd, root, head, run };
 }
 
-test("builds and bundles binaries, and restores them only for the right revision and platform", {
+test("build-bundle builds and bundles binaries, and restores them only for the right revision and platform", {
   skip: hasCargo ? false : "needs cargo",
 }, async (t) => {
   const { cwd, root, head, run } = prepare(t);

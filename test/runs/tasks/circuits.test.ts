@@ -43,45 +43,49 @@ async function prepare(t: TestContext, { platform = "linux-x86_64", plan = "good
   return { files, cwd, server, release, run, read };
 }
 
-test("downloads circuits and KZG parameters, and downloads again for another version", MAIN_PATH, async (t) => {
-  const { release, run, read, server, cwd } = await prepare(t);
-  const tar = release("v0.3.1", "one");
-  const first = await run();
-  assert.equal(first.code, 0, first.stderr);
-  assert.equal(read("kzgrs_test_params"), "powers of tau");
-  assert.match(read("zksign/witness_generator"), /one/);
-  assert.equal(read("VERSION"), "v0.3.1\n");
-  const digest = execFileSync("sha256sum", [tar], { encoding: "utf8" }).split(" ")[0];
-  const sources = JSON.parse(read("sources.json")) as Record<string, unknown>;
-  assert.deepEqual([sources["platform"], sources["archiveSha256"]], ["linux-x86_64", digest]);
-  assert.match((await run()).stdout, /setup-circuits skipped/);
-  assert.equal((await server.requests()).length, 2);
+test(
+  "the task that fetches circuits downloads circuits and KZG parameters, and downloads again for another version",
+  MAIN_PATH,
+  async (t) => {
+    const { release, run, read, server, cwd } = await prepare(t);
+    const tar = release("v0.3.1", "one");
+    const first = await run();
+    assert.equal(first.code, 0, first.stderr);
+    assert.equal(read("kzgrs_test_params"), "powers of tau");
+    assert.match(read("zksign/witness_generator"), /one/);
+    assert.equal(read("VERSION"), "v0.3.1\n");
+    const digest = execFileSync("sha256sum", [tar], { encoding: "utf8" }).split(" ")[0];
+    const sources = JSON.parse(read("sources.json")) as Record<string, unknown>;
+    assert.deepEqual([sources["platform"], sources["archiveSha256"]], ["linux-x86_64", digest]);
+    assert.match((await run()).stdout, /setup-circuits skipped/);
+    assert.equal((await server.requests()).length, 2);
 
-  release("v0.3.2", "two");
-  const failed = await run("version=v9.9.9");
-  assert.match(
-    failed.stderr,
-    /NR-HOST-DOWNLOAD-MISSING: .*nomos-circuits-v9\.9\.9-linux-x86_64\.tar\.gz doesn't exist/,
-  );
-  assert.match(read("zksign/witness_generator"), /one/, "the old circuits stay");
-  const second = await runProgram(
-    t,
-    ["task", "setup-circuits", `url=${server.url}/good`, `kzg-url=${server.url}/good`, "dir=circuits"],
-    {
-      cwd,
-      env: { NOMOS_CIRCUITS_VERSION: "v0.3.2", NOMOS_CIRCUITS_PLATFORM: "linux-x86_64" },
-    },
-  );
-  assert.equal(second.code, 0, second.stderr);
-  assert.match(read("zksign/witness_generator"), /two/);
-  assert.deepEqual(
-    new Set((await server.requests()).map(({ authorization }) => authorization)),
-    new Set([null]),
-    "only GitHub gets the token",
-  );
-});
+    release("v0.3.2", "two");
+    const failed = await run("version=v9.9.9");
+    assert.match(
+      failed.stderr,
+      /NR-HOST-DOWNLOAD-MISSING: .*nomos-circuits-v9\.9\.9-linux-x86_64\.tar\.gz doesn't exist/,
+    );
+    assert.match(read("zksign/witness_generator"), /one/, "the old circuits stay");
+    const second = await runProgram(
+      t,
+      ["task", "setup-circuits", `url=${server.url}/good`, `kzg-url=${server.url}/good`, "dir=circuits"],
+      {
+        cwd,
+        env: { NOMOS_CIRCUITS_VERSION: "v0.3.2", NOMOS_CIRCUITS_PLATFORM: "linux-x86_64" },
+      },
+    );
+    assert.equal(second.code, 0, second.stderr);
+    assert.match(read("zksign/witness_generator"), /two/);
+    assert.deepEqual(
+      new Set((await server.requests()).map(({ authorization }) => authorization)),
+      new Set([null]),
+      "only GitHub gets the token",
+    );
+  },
+);
 
-test("resumes a download after the connection breaks", async (t) => {
+test("the task that fetches circuits resumes a download after the connection breaks", async (t) => {
   const { release, run, server, read } = await prepare(t, { plan: "cut" });
   release("v0.3.1", "x".repeat(50_000));
   const { code, stdout, stderr } = await run();
@@ -96,7 +100,7 @@ test("resumes a download after the connection breaks", async (t) => {
   );
 });
 
-test("falls back to another platform's circuits if the requested platform has no release, and says so", async (t) => {
+test("the task that fetches circuits falls back to another platform's circuits if the requested platform has no release, and says so", async (t) => {
   const { release, run, read } = await prepare(t, { platform: "linux-x86_64" });
   release("v0.3.1", "intel");
   for (const platform of ["linux-aarch64", "macos-x86_64"]) {
@@ -108,7 +112,7 @@ test("falls back to another platform's circuits if the requested platform has no
   assert.match((await run("platform=macos-aarch64")).stderr, /NR-HOST-DOWNLOAD-MISSING: .*macos-aarch64/);
 });
 
-test("installs circuits from local files while offline, and verifies their checksums", async (t) => {
+test("the task that fetches circuits installs circuits from local files while offline, and verifies their checksums", async (t) => {
   const { release, run, read, server, files, cwd } = await prepare(t);
   const tar = release("v0.3.1", "mine");
   copyFileSync(tar, join(cwd, "given.tar.gz"));
@@ -130,7 +134,7 @@ test("installs circuits from local files while offline, and verifies their check
   assert.match((await run(...given)).stderr, /NR-TASK-INPUT: \S+given\.kzg doesn't exist/);
 });
 
-test("refuses archives without circuits and archives with malicious paths", async (t) => {
+test("the task that fetches circuits refuses archives without circuits and archives with malicious paths", async (t) => {
   const { run, files, cwd } = await prepare(t);
   mkdirSync(join(cwd, "top"));
   writeFileSync(join(cwd, "top/readme"), "no circuits");
@@ -151,7 +155,7 @@ test("refuses archives without circuits and archives with malicious paths", asyn
   assert.ok(!existsSync(join(cwd, "circuits")) && !existsSync(join(files, "readme")));
 });
 
-test("keeps the old circuits if the disk is full", {
+test("the task that fetches circuits keeps the old circuits if the disk is full", {
   skip: process.getuid?.() !== 0 ? "needs root to mount a small disk" : false,
 }, async (t) => {
   const { release, run, read, cwd } = await prepare(t);

@@ -96,7 +96,7 @@ test("doctor times out on engines and tools that hang, and kills their processes
   assert.deepEqual(left, []);
 });
 
-test("shows the Docker Engine's version and what is wrong with the kubeconfig", async (t) => {
+test("doctor shows the Docker Engine's version and what is wrong with the kubeconfig", async (t) => {
   const { cwd, diagnose } = prepare(t, {
     docker: "echo Docker version 27.3.1, build abc",
   });
@@ -122,7 +122,7 @@ test("shows the Docker Engine's version and what is wrong with the kubeconfig", 
   ]);
 });
 
-test("shows a cluster's version, and whether the user has enough rights", async (t) => {
+test("doctor shows a cluster's version, and whether the user has enough rights", async (t) => {
   const { cwd, diagnose } = prepare(t);
   const rule = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
   const api = createHttpServer(({ url }, response) => {
@@ -165,7 +165,7 @@ test("doctor refuses an unknown backend", async (t) => {
   assert.match(stderr, /^error NR-CLI-ARGUMENT: there is no backend "composer"[^\n]*\n {2}Did you mean compose\?/);
 });
 
-test("runs doctor and clean as tasks", async (t) => {
+test("nomos-run runs doctor and clean as tasks", async (t) => {
   const { cwd } = prepare(t);
   const env = { PATH: join(cwd, "bin"), DOCKER_HOST: `unix://${cwd}/none.sock` };
   const fine = await runProgram(t, ["task", "doctor"], { cwd, env });

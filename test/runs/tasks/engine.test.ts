@@ -98,7 +98,7 @@ function prepare(t: TestContext) {
   return { cwd, run, ok };
 }
 
-test("runs a task again only if its inputs, options, code or outputs have changed", async (t) => {
+test("the task runner runs a task again only if its inputs, options, code or outputs have changed", async (t) => {
   const { cwd, ok, run } = prepare(t);
   const runs = () => readFileSync(join(cwd, "ran"), "utf8").length / "ran\n".length;
   assert.match(
@@ -151,7 +151,7 @@ test("a task never overwrites a folder that it didn't create, and overwrites suc
 });
 
 test(
-  "runs tasks after their dependencies, and replaces an output folder by switching its link",
+  "the task runner runs tasks after their dependencies, and replaces an output folder by switching its link",
   MAIN_PATH,
   async (t) => {
     const { cwd, ok } = prepare(t);
@@ -173,7 +173,7 @@ test(
   },
 );
 
-test("checks names, dependencies and tools before it starts any task", async (t) => {
+test("the task runner checks names, dependencies and tools before it starts any task", async (t) => {
   const { cwd, run } = prepare(t);
   const env = { HOME: cwd, PATH: process.env.PATH ?? "" };
   for (const [args, code, text] of [
@@ -197,7 +197,7 @@ test("checks names, dependencies and tools before it starts any task", async (t)
   assert.ok(!existsSync(join(cwd, "made")));
 });
 
-test("leaves no partial output after a task fails or takes too long", async (t) => {
+test("the task runner leaves no partial output after a task fails or takes too long", async (t) => {
   const { cwd, run, ok } = prepare(t);
   const failed = await run("failing");
   assert.equal(failed.code, 3);
@@ -211,7 +211,7 @@ test("leaves no partial output after a task fails or takes too long", async (t) 
   assert.match(await ok("once"), /^once: it ran\nonce done/m);
 });
 
-test("runs a task only once when two processes start it at the same time", async (t) => {
+test("the task runner runs a task only once when two processes start it at the same time", async (t) => {
   const { cwd, ok } = prepare(t);
   writeFileSync(join(cwd, "nomos.tasks.ts"), TASKS.replace("echo ran >> ran", "echo ran >> ran; sleep 1"));
   const both = await Promise.all([ok("shout", "--json"), ok("shout", "--json")]);
@@ -241,7 +241,7 @@ const sleepers = (cwd: string) => {
 const nothingSleeps = (cwd: string) => until("the end of all commands", () => sleepers(cwd).length === 0, 15_000);
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGKILL"] as const) {
-  test(`keeps the old outputs when ${signal} interrupts a task`, async (t) => {
+  test(`the task runner keeps the old outputs when ${signal} interrupts a task`, async (t) => {
     const { cwd, ok } = prepare(t);
     mkdirSync(join(cwd, "made"));
     const { child, finished } = startProgram(t, ["task", "slow"], { cwd });
@@ -268,7 +268,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGKILL"] as const) {
   });
 }
 
-test("removes a killed task's temporary files, even if its outputs are up to date", async (t) => {
+test("the task runner removes a killed task's temporary files, even if its outputs are up to date", async (t) => {
   const { cwd, ok } = prepare(t);
   await ok("shout");
   const before = contents(cwd, "made");

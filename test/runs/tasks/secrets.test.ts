@@ -68,7 +68,7 @@ function folder(t: TestContext): string {
   return cwd;
 }
 
-test("passes a secret to its task without showing or recording it", async (t) => {
+test("a run passes a secret to its task without showing or recording it", async (t) => {
   const cwd = folder(t);
   const tell = async (args: string[], env: Record<string, string> = CANARIES) => {
     const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env });
@@ -125,7 +125,7 @@ test("passes a secret to its task without showing or recording it", async (t) =>
   assert.match(unnamed.said, /task handed needs a value for the secret option apiToken/);
 });
 
-test("records the tasks of a local run without their secrets", async (t) => {
+test("the runner records the tasks of a local run without their secrets", async (t) => {
   const cwd = folder(t);
   const { stdout } = await nomosRun(t, ["secretive.scenario.ts"], { cwd, env: { ...CANARIES, BREAK: "1" } });
   assertHidden(written(cwd) + stdout, "the run");
@@ -135,7 +135,7 @@ test("records the tasks of a local run without their secrets", async (t) => {
   assert.match(readReport(latestRun(cwd)).why, /^task own failed: broke with \[redacted\]$/);
 });
 
-test("refuses a secret on the command line or in --set without echoing it", async (t) => {
+test("nomos-run refuses a secret on the command line or in --set without echoing it", async (t) => {
   const cwd = folder(t);
   const refused = async (args: string[], said: RegExp) => {
     const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env: CANARIES });
@@ -154,7 +154,7 @@ test("refuses a secret on the command line or in --set without echoing it", asyn
   );
 });
 
-test("never shows or records passwords in URLs", async (t) => {
+test("nomos-run never shows or records passwords in URLs", async (t) => {
   assert.equal(
     withoutUrlPasswords(
       "GET https://me:pa@ss@host/x, tcp://u:p@h:1, ssh://me@host, http://token@host and http://h/@a:b@c",
@@ -188,7 +188,7 @@ test("never shows or records passwords in URLs", async (t) => {
   }
 });
 
-test("redacts a short secret only as a whole word, and a multi-line secret line by line", () => {
+test("nomos-run redacts a short secret only as a whole word, and a multi-line secret line by line", () => {
   const hide = textRedactor(["abc", "first line\nsecond line", ""]);
   assert.equal(hide("abc abcd, second line"), "[redacted] abcd, [redacted]");
   const open = { n: 1, list: ["x", null] };

@@ -61,7 +61,7 @@ function prepare(t: TestContext): string {
   return cwd;
 }
 
-test("runs and records a scenario's tasks before it deploys the network", async (t) => {
+test("the runner runs and records a scenario's tasks before it deploys the network", async (t) => {
   const cwd = prepare(t);
   const plan = await runProgram(t, ["plan", "a.scenario.ts"], { cwd });
   assert.match(plan.stdout, /^setup, before the network is deployed\n {2}beside {2}.*\n {2}shown {3}custom, n=3$/m);
@@ -81,7 +81,7 @@ test("runs and records a scenario's tasks before it deploys the network", async 
 });
 
 test(
-  "runs tasks before a simulation, and records the same events whether or not they were skipped",
+  "the runner runs tasks before a simulation, and records the same events whether or not they were skipped",
   MAIN_PATH,
   async (t) => {
     const cwd = prepare(t);
@@ -100,7 +100,7 @@ test(
   },
 );
 
-test("ends the run with an error before the deployment if a task fails", async (t) => {
+test("the runner ends the run with an error before the deployment if a task fails", async (t) => {
   const cwd = prepare(t);
   const { code, stdout } = await runProgram(t, ["a.scenario.ts#failing"], { cwd });
   assert.equal(code, 3);
@@ -110,7 +110,7 @@ test("ends the run with an error before the deployment if a task fails", async (
   assert.ok(!existsSync(join(cwd, "made/never")));
 });
 
-test("passes Ctrl-\\ on to the command of a scenario's task", async (t) => {
+test("the runner passes Ctrl-\\\\ on to the command of a scenario's task", async (t) => {
   const cwd = prepare(t);
   const { child, finished } = startProgram(t, ["a.scenario.ts#resting"], { cwd });
   await until("the command to begin", () => existsSync(join(cwd, "started")));
@@ -118,7 +118,7 @@ test("passes Ctrl-\\ on to the command of a scenario's task", async (t) => {
   assert.match((await finished).stdout, /sleep 60 was killed by SIGQUIT/);
 });
 
-test("ends the run cleanly on Ctrl-C during a task", async (t) => {
+test("the runner ends the run cleanly on Ctrl-C during a task", async (t) => {
   const cwd = prepare(t);
   const { child, finished } = startProgram(t, ["a.scenario.ts#resting"], { cwd });
   await awaitEvent(cwd, "the task", (event) => event.type === "task.started");

@@ -596,7 +596,7 @@ describe("invalid input is refused before anything starts", () => {
   after(() => rmSync(folder, { recursive: true }));
 
   for (const { what, line, env, says, code: status = 64 } of REFUSALS) {
-    it(`refuses ${what}`, async () => {
+    it(`nomos-run refuses ${what}`, async () => {
       const { code, stdout, stderr } = await ask(line.split(" "), {
         cwd: folder,
         env: { ...env, HOME: join(folder, "home") },

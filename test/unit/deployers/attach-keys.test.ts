@@ -11,7 +11,7 @@ import { asWindows1252, SAVED_AS } from "../../support/saved-as.ts";
 const SECRET = "aa11".repeat(16);
 const entry = (value: string) => `{\n  "secret": "${SECRET}", "note": "${"bb".repeat(32)}", "value": ${value} }`;
 
-test("reads key files in every supported encoding and keeps all digits of amounts", (t) => {
+test("the reader of wallet key files reads key files in every supported encoding and keeps all digits of amounts", (t) => {
   const folder = scratch(t);
   const amounts = [
     "1",
@@ -46,7 +46,7 @@ test("reads key files in every supported encoding and keeps all digits of amount
   assert.equal(readKeys(join(folder, "schl\u00fcssel#1 (1).json")).length, amounts.length);
 });
 
-test("refuses invalid key files without showing a secret", (t) => {
+test("the reader of wallet key files refuses invalid key files without showing a secret", (t) => {
   const path = join(scratch(t), "keys.json");
   for (const [bytes, says] of [
     [
@@ -72,7 +72,7 @@ test("refuses invalid key files without showing a secret", (t) => {
   }
 });
 
-test("reads all wallets from a file with a byte-order mark and large amounts", async (t) => {
+test("the reader of wallet key files reads all wallets from a file with a byte-order mark and large amounts", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "keys.json"), `\ufeff[${entry('"100"')},${entry("1234567890123456789")}]`);
   const plan =

@@ -72,7 +72,7 @@ test("pod settings come from flags first, then the environment, then the scenari
   );
 });
 
-test("rejects invalid Kubernetes settings and says where they were set", async () => {
+test("planning rejects invalid Kubernetes settings and says where they were set", async () => {
   const says = async (work: () => unknown) => (await problemsOf("", work)).join("\n");
   assert.match(
     await says(() => planOf({ outages: "vm" as "pod" })),
@@ -98,7 +98,7 @@ test("Kubernetes settings don't affect the plans of other backends", () => {
   );
 });
 
-test("rejects files that don't fit into a Secret, and shrinks a Helm release that wouldn't fit", async () => {
+test("the k8s backend rejects files that don't fit into a Secret, and shrinks a Helm release that wouldn't fit", async () => {
   const plan = planOf({});
   const { release, shape } = await podOf(plan);
   const files = launchFiles([{ path: "noise", content: randomBytes(MOST_SECRET_BYTES) }]);

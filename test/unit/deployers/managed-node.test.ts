@@ -5,7 +5,7 @@ import type { NodeDriver, NodeExit } from "../../../lib/deployers/managed/driver
 import { ManagedNode } from "../../../lib/deployers/managed/managed-node.ts";
 import { createNodeClient } from "../../../lib/nodes/client/node-client.ts";
 
-test("delays a restart by the node kind's minimum downtime, and cancels it at teardown", async () => {
+test("the backend delays a restart by the node kind's minimum downtime, and cancels the restart at teardown", async () => {
   const silent = { request: () => Promise.reject(new Error("no answer")), close: async () => undefined };
   const clock = {
     time: 0,

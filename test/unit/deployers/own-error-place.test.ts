@@ -4,7 +4,7 @@ import type { Judgement } from "../../../lib/model/verdict.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 
-test("reports the file and line of an error in custom code", async () => {
+test("nomos-run reports the file and line of an error in custom code", async () => {
   const plan = scenario("broken")
     .topologyWith((t) => t.networkFull().validators(2))
     .withWorkload({

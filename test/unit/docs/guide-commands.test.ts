@@ -17,7 +17,7 @@ function linesRunIn(page: string): string[] {
     .flatMap(({ text }) => text.split("\n").map((line) => line.trim()));
 }
 
-test("every command in a guide's code blocks runs in the gate or in scripts/soak", () => {
+test("every command in a guide's code blocks is run by the CI suite or by scripts/soak", () => {
   const missed = GUIDES.flatMap((page) => {
     const run = linesRunIn(page);
     // This doesn't use the tests' own reader of blocks, so it also finds blocks that the reader overlooks.
@@ -39,7 +39,7 @@ test("a command in a guide's prose has a placeholder, or is the start of a comma
   assert.deepEqual(missed, [], "put these into an indented block, so that they run");
 });
 
-test("every output that a guide shows follows commands that the gate runs", () => {
+test("every output that a guide shows comes from commands that the CI suite runs", () => {
   const uncompared = GUIDES.flatMap(actionsOf).filter(({ kind }, i, actions) => {
     const before = actions[i - 1];
     return kind === "compare" && (before?.kind !== "run" || before.needs.length > 0);

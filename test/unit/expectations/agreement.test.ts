@@ -81,12 +81,12 @@ test("the agreement check is inconclusive when a node no longer answers at the e
   assert.match(judgement.summary, /^validator-0 no longer answered at the end, .* 2 nodes agree up to height 20/);
   assert.deepEqual(judgement.findings, ["validator-0 has not answered since 7s: no answer in 2s"]);
   assert.equal(judged(7_000, 45_000).outcome, "passed");
-  // The window closes at 64 s. On a busy machine, a healthy node may miss one or two requests.
+  // The judged window closes at 64 s. On a busy machine, a healthy node may miss one or two requests.
   assert.equal(judged(59_000).outcome, "inconclusive");
   assert.equal(judged(60_000).outcome, "passed");
 });
 
-test("the agreement check ignores events after the window has closed", () => {
+test("the agreement check ignores events after the judged window has closed", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (let height = 2; height <= 30; height++) recording.block(height);
   recording.closed(30, 30);

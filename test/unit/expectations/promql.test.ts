@@ -45,7 +45,7 @@ test("promql is inconclusive when the server is silent for long, however many an
   }
 });
 
-test("promql is inconclusive when the queries stop before the window closes", () => {
+test("the promql check is inconclusive if its queries stop before the judged window closes", () => {
   assert.match(
     judge((second) => (second < 20 ? GOOD : null)),
     /^inconclusive.* no complete answer for 39s/,

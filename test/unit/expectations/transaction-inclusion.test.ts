@@ -119,7 +119,7 @@ test("the transaction-inclusion check is inconclusive if transactions went unsen
   assert.deepEqual([true, false].map(outcome), ["passed", "inconclusive"]);
 });
 
-test("the transaction-inclusion check is inconclusive when the generator missed more than 1 % of its sends", () => {
+test("the transaction-inclusion check is inconclusive if the load generator missed more than 1 % of its sends", () => {
   const recording = send(opened(), 0, 97);
   for (const n of [98, 99]) {
     const intended = intendedOf(n);
@@ -219,7 +219,7 @@ test("a latency percentile passes at its limit and fails above it", () => {
   assert.equal(slow.limits.p90Ms, p90 - 1);
 });
 
-test("the limit on the generator's missed sends is configurable", () => {
+test("the limit on the load generator's missed sends is configurable", () => {
   const missing = () => {
     const recording = send(opened(), 0, 99);
     for (const n of [100, 101, 102]) {

@@ -148,7 +148,7 @@ function leftOut(rules: typeof REAL, meanwhile?: (it: Recording) => unknown, lea
   return violations.map(({ kind }) => kind);
 }
 
-test("having to resend a transaction is a violation if leaders had the transaction and room, unless a fault or a rule explains it", () => {
+test("having to resend a transaction is a violation if leaders had it and their blocks had room, unless a fault or the node's rules explain it", () => {
   assert.deepEqual(leftOut(EMBEDDED), ["unexplained-resend"]);
   assert.deepEqual(leftOut(REAL, removes(0)), ["unexplained-resend"]);
   assert.deepEqual(leftOut(REAL, removes(1)), [], "a leader removed one");

@@ -10,7 +10,7 @@ function append(folder: string, node: string, text: string): void {
   appendFileSync(join(folder, "logs", `${node}.log`), text);
 }
 
-test("merges logs by timestamp, and keeps lines without a timestamp in place", (t) => {
+test("the log reader merges logs by timestamp, and keeps lines without a timestamp in place", (t) => {
   const folder = scratch(t);
   append(folder, "a", "2026-01-01T00:00:01.000200Z 3\n  at 4\n2026-01-01T00:00:03Z 6");
   append(folder, "b", "\x1b[2m2026-01-01T00:00:01.000100Z\x1b[0m 2\n");
@@ -19,7 +19,7 @@ test("merges logs by timestamp, and keeps lines without a timestamp in place", (
   assert.equal(Array.from(lines, ({ node, text }) => node + text.at(-1)).join(), "c1,b2,a3,a4,c5,a6");
 });
 
-test("reads only complete lines from the end of a growing log", (t) => {
+test("the log reader reads only complete lines from the end of a growing log", (t) => {
   const folder = scratch(t);
   append(folder, "a", "first\nsecond\nthi");
   const reader = new LogReader(folder, "a");

@@ -22,7 +22,7 @@ function problemOf(bytes: Uint8Array): string {
 
 describe("supported encodings and line endings", () => {
   for (const [how, save] of Object.entries(SAVED_AS)) {
-    test(`reads a file that was saved with ${how}`, () => {
+    test(`nomos-run reads a file that was saved with ${how}`, () => {
       assert.equal(readSource(Buffer.from(save(TEXT)), "/a.ts").text, TEXT);
       assert.equal(readSource(Buffer.from(save("")), "/a.ts").text, "");
     });
@@ -68,12 +68,12 @@ test("a UTF-8 file's digest is the hash of its text, and the same text in UTF-16
   assert.notEqual(digested(TEXT), digested(TEXT.replace("ö", "ü")));
 });
 
-test("reads package.json as Node does, whatever encoding its comments have", () => {
+test("nomos-run reads package.json as Node does, whatever encoding its comments have", () => {
   const { text, isPlain } = readSource(Buffer.from(asWindows1252("// Jürgen\n")), "/a/node_modules/b/i.js");
   assert.deepEqual([text, isPlain], ["// J\ufffdrgen\n", true]);
 });
 
-test("parses an integer as a string of digits only if it doesn't fit in a number", () => {
+test("the JSON parser returns an integer as a string of digits only if it doesn't fit in a number", () => {
   const digits: string[] = [];
   const keep = (each: string) => {
     digits.push(each);
@@ -95,7 +95,7 @@ test("parses an integer as a string of digits only if it doesn't fit in a number
   assert.equal(digits.length, 3);
 });
 
-test("finds a checksum under a file's original name after a browser renamed the copy, in every checksum format", () => {
+test("nomos-run finds a checksum under a file's original name after a browser renamed the copy, in every checksum format", () => {
   const [a, b, c] = ["a", "b", "c"].map((digit) => digit.repeat(64)) as [string, string, string];
   const sums = readChecksums(
     `\r\n${a}  ./name.tgz\r\n${b.toUpperCase()} *other-1.0 (2)\r\nSHA256 (tag ged) = ${c}\r\n# no`,

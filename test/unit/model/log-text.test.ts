@@ -5,7 +5,7 @@ import { finalPanics, plainLine } from "../../../lib/model/logs/log-text.ts";
 const field = (name: string, value: string) => `\u001b[3m${name}\u001b[0m\u001b[2m=\u001b[0m${JSON.stringify(value)}`;
 const LOGGED = `\u001b[31mERROR\u001b[0m A panic occurred ${field("panic_payload", 'no key: "a"')} ${field("panic_location", "src/lib.rs:9:14")}\r`;
 
-test("finds a panic that a node logged with colours", () => {
+test("nomos-run finds a panic that a node logged with colours", () => {
   assert.deepEqual(finalPanics(["INFO ready", LOGGED]), {
     lines: 2,
     panics: [{ location: "src/lib.rs:9:14", message: 'no key: "a"' }],

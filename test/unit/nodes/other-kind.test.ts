@@ -9,7 +9,7 @@ const logos = [
   JSON.stringify({ cryptarchia_info: { ...tip, state: "Online" }, phase: "Following" }),
 ];
 
-it("detects a wrong node kind from the node's response", () => {
+it("nomos-run detects a wrong node kind from the node's response", () => {
   for (const answer of logos) {
     assert.equal(otherKind("reference", answer), "logos");
     assert.equal(otherKind("logos", answer), null);
@@ -18,7 +18,7 @@ it("detects a wrong node kind from the node's response", () => {
   assert.equal(otherKind("reference", flat), null);
 });
 
-it("suggests no node kind if the response isn't from a node", () => {
+it("nomos-run suggests no node kind if the response isn't from a node", () => {
   for (const answer of ["<html>", "", "null", "[]", '{"status":"ok"}', '{"cryptarchia_info":null}']) {
     assert.equal(otherKind("reference", answer), null, answer);
     assert.equal(otherKind("logos", answer), null, answer);

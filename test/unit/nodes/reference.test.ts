@@ -96,7 +96,7 @@ test("the fraction of occupied slots depends on the stake that is online", () =>
   assert.equal(p([]), 0);
 });
 
-test("renders all files that a node needs, with the plan's patch merged in", () => {
+test("nomos-run renders all files that a node needs, with the plan's patch merged in", () => {
   const plan = planOf(["validator-0", "executor-0"], { configPatch: { logLevel: "DEBUG", http: { timeoutMs: 5 } } });
   const { files, args, program, state } = render(plan);
   assert.deepEqual([args, program, state], [["node", "--config", "node.json"], "self", ["state"]]);
@@ -113,7 +113,7 @@ test("renders all files that a node needs, with the plan's patch merged in", () 
   assert.equal(config.chainStartMs, 1_700_000_000_000);
 });
 
-test("rejects an invalid configuration patch before anything starts", () => {
+test("planning rejects an invalid configuration patch before anything starts", () => {
   const refusal = (configPatch: Json) => {
     try {
       render(planOf(["validator-0"], { configPatch }));

@@ -13,7 +13,7 @@ const METRICS = "http://127.0.0.1:9090/api/v1/otlp/v1/metrics";
 const read = (env: Record<string, string>) =>
   tracingOf(readEnvironment(env), { observability: { metricsOtlpIngestUrl: METRICS } });
 
-test("writes log filters and OTLP endpoints in the format of each node generation", () => {
+test("nomos-run writes log filters and OTLP endpoints in the format of each node generation", () => {
   const tracing = read({ NOMOS_LOG_FILTER: "libp2p=warn, chain::leader = Debug,", NOMOS_OTLP_ENDPOINT: TRACES });
   const filters = { libp2p: "WARN", "chain::leader": "DEBUG" };
   const traces = { endpoint: TRACES, service_name: NODE.name, sample_ratio: 0.5 };
@@ -85,7 +85,7 @@ for (const [name, value] of Object.entries({
   NOMOS_OTLP_METRICS_ENDPOINT: "localhost:9090",
   OTEL_METRIC_EXPORT_INTERVAL: "5s",
 })) {
-  test(`rejects a malformed ${name}, but only for real nodes`, () => {
+  test(`planning rejects a malformed ${name}, but only for real nodes`, () => {
     const environment = readEnvironment({ [name]: value });
     const message = new RegExp(`^${name} is "(?!.*canary)`);
     assert.throws(() => tracingOf(environment, {}), { code: "NR-PLAN-ENVIRONMENT", message });

@@ -118,7 +118,7 @@ test("an unknown backend doesn't hide the plan's other problems", async (t) => {
   );
 });
 
-test("reports the problems of several plans together, each only once", () => {
+test("planning reports the problems of several plans together, each only once", () => {
   const problem = { code: "NR-PLAN-VALUE", message: "a is 1", hint: "Use 2." } as const;
   const other = { ...problem, message: "b is 1" };
   const refused = allRefused([

@@ -174,7 +174,7 @@ test("plan --json shows each field at the path that --set accepts", () => {
   );
 });
 
-test("warns if a run is too short to judge fair shares, and names the required duration", () => {
+test("planning warns if a run is too short to judge fair shares, and names the required duration", () => {
   const short = scenario("shares")
     .topologyWith((t) => t.networkStar().validators(5))
     .expectFairShare()

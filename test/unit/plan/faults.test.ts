@@ -52,7 +52,7 @@ function refusals(faults: (chaos: ChaosBuilder) => ChaosBuilder, setting?: Setti
 
 const at = "20s";
 
-test("refuses a partition that outlasts finality, and names the longest safe length", () => {
+test("planning refuses a partition that outlasts finality, and names the longest safe length", () => {
   const cut = (seconds: number) => (chaos: ChaosBuilder) =>
     chaos.partition({ at, for: seconds * 1_000, groups: [["validator-0", "validator-1"]] });
   assert.deepEqual(refusals(cut(12)), []);
@@ -156,7 +156,7 @@ test("a fault affects only the groups or links that it names", () => {
   );
 });
 
-test("refuses impossible faults, and quotes the value and the limit", () => {
+test("planning refuses impossible faults, and quotes the value and the limit", () => {
   const cases: readonly [RegExp, (chaos: ChaosBuilder) => ChaosBuilder, Setting?][] = [
     [/^NR-PLAN-DELAYS pause has no start time \| Add at/, (c) => c.pause({})],
     [/^NR-PLAN-DELAYS .* lasts 10s, but starts again after 5s/, (c) => c.kill({ every: "5s" })],
@@ -379,7 +379,7 @@ test("delay faults add up only if they overlap on the same links", () => {
   assert.deepEqual(elsewhere, []);
 });
 
-test("refuses a blob workload if the nodes that must store the blobs join late", () => {
+test("planning refuses a blob workload if the nodes that must store the blobs join late", () => {
   const blobs = (s: ScenarioBuilder) =>
     s.topologyWith((t) => t.networkFull().validators(4).executors(1)).daWith((da) => da.channelRate(1).blobRate(1));
   const late = (...targets: string[]) => refusals((c) => c.join({ at, targets }), { also: blobs });
@@ -394,7 +394,7 @@ test("refuses a blob workload if the nodes that must store the blobs join late",
   );
 });
 
-test("records in the plan which nodes join late", () => {
+test("a plan records which nodes join late", () => {
   const { plan } = planned((c) => c.join({ at, targets: "validator-3" }));
   assert.deepEqual(
     plan.topology.nodes.filter(({ joinsLate }) => joinsLate).map(({ name }) => name),
@@ -402,7 +402,7 @@ test("records in the plan which nodes join late", () => {
   );
 });
 
-test("lets a node join only once, even if the fault repeats", () => {
+test("a node joins only once, even if the join fault repeats", () => {
   const { plan } = planned((c) => c.join({ minDelay: "20s", maxDelay: "60s", targets: "validator-3" }));
   const chaos = plan.workloads.find(({ kind }) => kind === "chaos");
   assert.equal(faultSchedule(plan, v.parse(ChaosOptionsSchema, chaos?.options)).length, 1);
@@ -446,7 +446,7 @@ test("planning warns if disk wipes may destroy the only copies of blob shares, b
   assert.deepEqual(warnings("60s"), []);
 });
 
-test("warns if most faults of a plan can't happen, unless the plan allows it", () => {
+test("planning warns if most faults of a plan can't happen, unless the plan allows it", () => {
   const warnings = (allowed: number) => {
     const written = scenario("late")
       .topologyWith((t) => t.networkFull().validators(5))

@@ -33,7 +33,7 @@ function planned(written: ScenarioBuilder, settings: Partial<Settings> = {}) {
   return resolve(written.build(), { drawnSeed: "1", ...settings }, registry);
 }
 
-/** Returns the old and the new value of each fitted field. */
+/** Returns the old and the new value of each field that planning has adjusted to the nodes. */
 function changes(written: ScenarioBuilder, settings: Partial<Settings> = {}) {
   const { fitted = [] } = planned(written, settings).plan;
   return Object.fromEntries(

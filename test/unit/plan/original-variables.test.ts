@@ -46,7 +46,7 @@ test("every environment variable of the Rust framework is either supported or do
   for (const { name, advice } of ORIGINAL_VARIABLES) assert.match(advice, /\.$/, name);
 });
 
-test("refuses legacy variables that would change the network; ignores the others", async () => {
+test("planning refuses legacy variables that would change the network; ignores the others", async () => {
   const refused = ORIGINAL_VARIABLES.filter(({ fate }) => fate === "refused").flatMap(({ name }) => [
     name,
     twinOf(name) ?? name,

@@ -693,7 +693,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-test("refuses a scenario that no backend can run, with the line of every problem", async (t) => {
+test("planning refuses a scenario that no backend can run, with the line of every problem", async (t) => {
   const write = await scenarioFolder(t);
   for (const { what, calls, problems } of cases) {
     await t.test(what, async () => {

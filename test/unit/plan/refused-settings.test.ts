@@ -402,7 +402,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-test("refuses a plan made impossible by flags, environment or backend, and names each cause", async (t) => {
+test("planning refuses a plan made impossible by flags, environment or backend, and names each cause", async (t) => {
   const write = await scenarioFolder(t);
   for (const { what, calls = CHAOS, settings, sets = [], env = {}, problems } of cases) {
     await t.test(what, async () => {

@@ -382,7 +382,7 @@ test("planning warns about likely forks and about runs that are too short to jud
   );
 });
 
-test("warns if a plan has no expectations", () => {
+test("planning warns if a plan has no expectations", () => {
   const unjudged = STANDING_CHECKS.reduce(
     (rest, name) => rest.without(name as ExpectationName),
     scenario("unjudged").topologyWith((t) => t.validators(2)),

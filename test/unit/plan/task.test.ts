@@ -7,7 +7,7 @@ const given = { folder: "/", options: {} };
 const own = (parts: object) =>
   task("own", { description: "x", run: async () => undefined, ...parts } as TaskDefinition);
 
-test("reports an invalid task property with its line, even if a function computes it", () => {
+test("an invalid task property is reported with its line, even if a function computes it", () => {
   for (const [parts, said] of [
     [{ outputs: null }, undefined],
     [{ outputs: { a: "" } }, 'outputs.a is ""'],

@@ -82,7 +82,7 @@ test("comparing runs with equal seeds reveals a regression that the spread betwe
   assert.equal(outcome(runs("a", before), runs("b", after)), "noise");
 });
 
-test("a regression is detected even if the new runs are erratic or lack the figure", () => {
+test("a regression is detected even if the new runs are erratic or lack the metric", () => {
   const steady = runs("a", [1_000, 1_020, 990, 1_010, 980]);
   assert.equal(outcome(steady, runs("b", [1_500, 40_000, 2_000, 80_000, 1_400])), "regressed");
   assert.equal(

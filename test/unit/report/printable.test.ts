@@ -129,7 +129,7 @@ test("control characters are escaped for the terminal, but survive a round trip 
   assert.equal(parser.parse(junitDocument([saying(text)])).testsuites.testsuite.name, text);
 });
 
-test("truncates very long text only once, and never in the middle of a character", () => {
+test("very long text in a report is truncated only once, and never in the middle of a character", () => {
   const long = printable("👩".repeat(100_000));
   assert.ok(long.length <= 8_000);
   assert.match(long, /👩… \(\d+ more characters\)$/u);

@@ -105,7 +105,10 @@ test("the tty reporter redraws at least every two seconds and stays within the t
   assert.match(end, /FAILED {2}conformance/);
 });
 
-/** Starts a reporter for a drive of a minute and a settle stage of 20 s. `after` returns what it writes until a time. */
+/**
+ * Starts a reporter for a run whose stage `drive` takes a minute and whose stage `settle` takes 20 s. `after` returns
+ * what the reporter writes until a given time.
+ */
 function driving(name: "tty" | "plain", more: Partial<RunHeader["plan"]> = {}, verbose = false) {
   const plan = { ...header.plan, durationMs: 60_000, consensus: { ...header.plan.consensus, slotMs: 1_000 }, ...more };
   const [screen, clock] = [paper(), new VirtualClock()];
@@ -169,7 +172,7 @@ test("reporters use colours only when they are enabled", async () => {
   assert.ok(isStyled(await replayTo("tty", paper({ color: true }))));
 });
 
-test("renders an error with its code, location and hint, and its stack only with --debug", () => {
+test("nomos-run renders an error with its code, location and hint, and its stack only with --debug", () => {
   const cause = new Error("the cause");
   const error = new CodedError("NR-CORE-DURATION", "it is no duration", { at: "x.ts:3", hint: "Write 5s.", cause });
   assert.equal(

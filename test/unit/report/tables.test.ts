@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { csvOf } from "../../../lib/report/tables.ts";
 
-test("escapes CSV text so that it can't inject formulas, cells or rows", () => {
+test("the CSV export escapes text so that it can't inject formulas, cells or rows", () => {
   const rows = [
     ["=1+1", " @A1", "-2", -2],
     ['a,"b"', "c;=d", "e\r\n\x1bf", null],

@@ -99,7 +99,7 @@ test("a failed run begins with its failure and its cause, and folds all passes i
   assert.equal(lines[4], "");
 });
 
-test("--verbose shows the raw figures, whole ids and every finding", () => {
+test("--verbose shows the raw metrics, whole ids and every finding", () => {
   const findings = Array.from({ length: 20 }, (_, i) => `finding ${i} in ${HASH}`);
   const own = judged("own", {
     outcome: "failed",
@@ -154,7 +154,7 @@ test("an inconclusive run names the machine's problems first, and a workload tha
   );
 });
 
-test("the verdict gives figures names and units, and enough digits to tell a violated limit from the value", () => {
+test("the verdict shows each metric with its name and unit, and with enough digits to tell the value from a violated limit", () => {
   const shown = (id: string, value: number, kind: string) => {
     const { name, text } = showMetric(id, value, { kind, figures: {} });
     return `${name}: ${text}`;

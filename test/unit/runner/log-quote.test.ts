@@ -13,7 +13,7 @@ const LINES = [
 ];
 const cluster = { log: () => LINES };
 
-test("quotes the last lines of a node's log, optionally filtered by a pattern", () => {
+test("the runner quotes the last lines of a node's log, optionally filtered by a pattern", () => {
   const end = ["; its log ends with:", "2 ERROR Failed to bind to address", ...LINES.slice(3)].join("\n    ");
   assert.equal(quoteLog(cluster, "validator-0", "; its log ends with"), end);
   assert.equal(
@@ -22,14 +22,14 @@ test("quotes the last lines of a node's log, optionally filtered by a pattern", 
   );
 });
 
-test("quotes nothing if a node has no log, and truncates long lines", () => {
+test("the runner quotes nothing if a node has no log, and truncates long lines", () => {
   assert.equal(quoteLog({}, "validator-0", "; its log ends with"), "");
   assert.equal(quoteLog({ log: () => [] }, "validator-0", "; its log ends with"), "");
   const long = { log: () => ["x".repeat(5_000)] };
   assert.equal(quoteLog(long, "validator-0", "; log"), `; log:\n    ${"x".repeat(300)}...`);
 });
 
-test("finds and quotes lines without their colour codes", () => {
+test("the runner finds and quotes lines without their colour codes", () => {
   const coloured = { log: () => ["\u001b[31mERROR\u001b[0m no port\r"] };
   assert.equal(quoteLog(coloured, "validator-0", "; errors", /\bERROR\b/), "; errors:\n    ERROR no port");
 });

@@ -136,34 +136,38 @@ function forRealNodes() {
   return { first, logos, inRealTime };
 }
 
-test("a search's first round covers every short theme, flaw, fault and operation, except huge bursts", SLOW, () => {
-  const { first, logos, inRealTime } = forRealNodes();
-  const documents = FIRST_ROUND.filter((mix) => !mix.includes("blobs")).map((mix) => {
-    const { themes, document, lastProblem } = drawScenario(
-      smallestSpace(inRealTime, first),
-      { family: "1", trial: "1" },
-      logos,
-      mix,
+test(
+  "a search's first round covers every short theme and every kind of fault, operation and invalid transaction, except huge bursts",
+  SLOW,
+  () => {
+    const { first, logos, inRealTime } = forRealNodes();
+    const documents = FIRST_ROUND.filter((mix) => !mix.includes("blobs")).map((mix) => {
+      const { themes, document, lastProblem } = drawScenario(
+        smallestSpace(inRealTime, first),
+        { family: "1", trial: "1" },
+        logos,
+        mix,
+      );
+      assert.deepEqual(themes.toSorted(), mix.toSorted(), `${mix}: ${lastProblem}`);
+      return document;
+    });
+    for (const document of documents.filter(({ chain }) => chain?.epoch)) {
+      const { plan } = logos.resolve(document);
+      const epochs = plan.durationMs / (epochSlots(plan) * plan.consensus.slotMs);
+      assert.ok(epochs > 2, `another theme has raised k to ${plan.consensus.k}, which leaves ${epochs} epochs`);
+    }
+    const offering = documents.find(({ workloads }) => workloads.some(({ kind }) => kind === "test-peer"));
+    assert.equal(offering?.chain?.settings?.uncleWindow, 12);
+    const sent = documents.flatMap(actionsOf).flatMap(({ action }) => [action["kind"], action["flaw"]]);
+    const had = new Set([...sent, ...documents.flatMap(faultsOf).map(({ kind }) => kind)]);
+    const all = [...OPERATION_KINDS, ...FLAWS, ...possibleFaults(first), "declare", "withdraw"];
+    assert.deepEqual(
+      all.filter((name) => !had.has(name)),
+      ["count-burst"],
     );
-    assert.deepEqual(themes.toSorted(), mix.toSorted(), `${mix}: ${lastProblem}`);
-    return document;
-  });
-  for (const document of documents.filter(({ chain }) => chain?.epoch)) {
-    const { plan } = logos.resolve(document);
-    const epochs = plan.durationMs / (epochSlots(plan) * plan.consensus.slotMs);
-    assert.ok(epochs > 2, `another theme has raised k to ${plan.consensus.k}, which leaves ${epochs} epochs`);
-  }
-  const offering = documents.find(({ workloads }) => workloads.some(({ kind }) => kind === "test-peer"));
-  assert.equal(offering?.chain?.settings?.uncleWindow, 12);
-  const sent = documents.flatMap(actionsOf).flatMap(({ action }) => [action["kind"], action["flaw"]]);
-  const had = new Set([...sent, ...documents.flatMap(faultsOf).map(({ kind }) => kind)]);
-  const all = [...OPERATION_KINDS, ...FLAWS, ...possibleFaults(first), "declare", "withdraw"];
-  assert.deepEqual(
-    all.filter((name) => !had.has(name)),
-    ["count-burst"],
-  );
-  assert.ok(documents.every(({ expectations }) => expectations.every(({ kind }) => kind !== "liveness")));
-});
+    assert.ok(documents.every(({ expectations }) => expectations.every(({ kind }) => kind !== "liveness")));
+  },
+);
 
 test("an upgrade within a trial on logos nodes leaves time for its rollback", () => {
   const { logos, inRealTime } = forRealNodes();

@@ -135,7 +135,7 @@ test("the liveness check accepts a custom false-alarm rate and power", () => {
   assert.equal(judged.outcome, "inconclusive");
 });
 
-test("liveness can be decided exactly when the window has at least the minimum length", () => {
+test("the liveness check can reach a verdict if and only if the judged window has at least the minimum length", () => {
   for (const p of [0.999, 0.9, 0.85, 0.66, 0.3]) {
     const shortest = shortestWindow(p);
     assert.ok(!livenessLimits(Array.from({ length: shortest - 1 }, () => p)).conclusive);

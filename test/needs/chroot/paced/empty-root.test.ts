@@ -56,7 +56,7 @@ describe("in an empty root", () => {
     assert.match(check.stderr, /NR-HOST-COMPILER: there is no TypeScript compiler/);
   });
 
-  test("compiles an enum without a home folder or /tmp", () => {
+  test("nomos-run compiles an enum without a home folder or /tmp", () => {
     writeFileSync(
       join(root, "enum.scenario.ts"),
       `import { scenario } from "nomos-run";
@@ -68,7 +68,7 @@ export default scenario("enum").topologyWith((t) => t.networkStar().validators(C
     assert.deepEqual([status, stderr], [0, ""]);
   });
 
-  test("runs the smoke scenario on local processes and leaves no process behind", (t) =>
+  test("nomos-run runs the smoke scenario on local processes and leaves no process behind", (t) =>
     undisturbed(
       t,
       () => {

@@ -35,7 +35,7 @@ interface Inspected {
   readonly NetworkSettings: { readonly Networks: Record<string, { readonly IPAddress: string }> };
 }
 
-test("passes the chaos scenario in containers and removes all of them", (t) =>
+test("the chaos scenario passes in containers, and the run removes all of them", (t) =>
   undisturbed(t, async (cwd) => {
     const temporary = join(cwd, "tmp");
     mkdirSync(temporary);

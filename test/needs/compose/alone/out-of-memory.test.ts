@@ -9,7 +9,7 @@ import { eventually } from "../../../support/eventually.ts";
 
 const deployer = createComposeDeployer({ env: {}, openTransport });
 
-test("reports every node that runs out of memory, even if a busy engine learns of it only after the exit", async () => {
+test("the compose backend reports every node that runs out of memory, even if a busy engine learns of it only after the exit", async () => {
   const plan = standInPlan(10);
   await using run = await startOn(deployer, { ...plan, topology: { ...plan.topology, limits: { memoryMiB: 100 } } });
   const { cluster } = run;

@@ -8,7 +8,7 @@ import { parse } from "yaml";
 import { eventually } from "../../../support/eventually.ts";
 import { nomosRun, scenario, scratch } from "../../../support/program.ts";
 
-test("exports the network of a recorded run as a project that docker-compose boots", async (t) => {
+test("export turns the network of a recorded run into a project that docker-compose can boot", async (t) => {
   const cwd = scratch(t);
   await nomosRun(t, [scenario("smoke"), "--deployer", "sim", "--profile", "fast"], { cwd });
   const exported = () => nomosRun(t, ["export", "latest", "--compose", "project"], { cwd });

@@ -39,7 +39,7 @@ export default scenario("december").topologyWith((t) => t.networkFull().validato
 
 // These runs mostly wait for finality, so two can run at the same time. The longest one starts first.
 describe("real nodes in containers", { concurrency: 2 }, () => {
-  test("runs nomos nodes (December 2025) from a test image, and restarts one", (t) =>
+  test("the compose backend runs nomos nodes (December 2025) from a test image, and restarts one", (t) =>
     undisturbed(t, async (cwd) => {
       const circuits = join(STAND_IN, "nomos/circuits");
       const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
@@ -59,7 +59,7 @@ describe("real nodes in containers", { concurrency: 2 }, () => {
       await nothingLeft(readReport(latestRun(cwd)).runId, SOON_GONE_MS);
     }));
 
-  test("runs real nodes in containers, and restarts one", (t) =>
+  test("the compose backend runs real nodes in containers, and restarts one", (t) =>
     undisturbed(t, async (cwd) => {
       const env = {
         LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await quickLogosProgram()]),

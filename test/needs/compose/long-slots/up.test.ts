@@ -102,7 +102,7 @@ test("a network in containers stays reachable and keeps logging until it is take
   assert.equal(again.code, 0, again.stdout + again.stderr);
 });
 
-test("takes down a network in containers after its guardian was killed", async (t) => {
+test("the down command takes down a network in containers after its guardian was killed", async (t) => {
   const { ask, folder, runId, listed } = await upNetwork(t);
   assert.ok(await endHolder(runId, systemClock));
   const { guardian } = await listed();

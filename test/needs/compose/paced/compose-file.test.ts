@@ -60,7 +60,7 @@ function reachHeight(nodes: readonly ComposeNode[], height: number): Promise<rea
   });
 }
 
-test("boots a finished run's network from its compose file", async (t) => {
+test("docker-compose can boot a finished run's network from the run's compose file", async (t) => {
   const folder = scratch(t);
   const runId = `compose-file-${process.pid}`;
   const engine = await connectEngine(engineAddress({}), systemClock);

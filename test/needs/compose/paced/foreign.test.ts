@@ -55,7 +55,7 @@ test("docker-compose down during a run ends it with an error and leaves nothing 
   await nothingLeft(runId, SOON_GONE_MS);
 });
 
-test("reports an error immediately when another program removes a container", async (t) => {
+test("the compose backend reports an error immediately when another program removes a container", async (t) => {
   const { run, folder, runId } = await driven(t);
   const from = performance.now();
   const name = `${projectOf(runId)}_validator-1_1`;
@@ -78,7 +78,7 @@ test("reports an error immediately when another program removes a container", as
 
 // SIGKILL is left to the thorough tests, because the last test of this file also kills a Docker Engine and restarts it.
 for (const signal of variants<"SIGTERM" | "SIGKILL">({ usual: ["SIGTERM"], thorough: ["SIGKILL"] })) {
-  test(`reports an error after a restart of the engine (${signal}), and removes the run`, async (t) => {
+  test(`the compose backend reports an error after a restart of the engine (${signal}), and removes the run`, async (t) => {
     const engine = new OwnEngine(t);
     await engine.start();
     const env = { DOCKER_HOST: engine.url };
@@ -95,7 +95,7 @@ for (const signal of variants<"SIGTERM" | "SIGKILL">({ usual: ["SIGTERM"], thoro
   });
 }
 
-test("writes a complete report even if the Docker Engine dies and stays down", THOROUGH, async (t) => {
+test("a run writes a complete report even if the Docker Engine dies and stays down", THOROUGH, async (t) => {
   const engine = new OwnEngine(t);
   await engine.start();
   const env = { DOCKER_HOST: engine.url };

@@ -82,7 +82,7 @@ async function captureOn(t: TestContext, device: string): Promise<() => Promise<
 }
 
 test(
-  "blocks every packet across a partition, even during a restart, and heals it",
+  "a partition of containers blocks every packet across it, even during a restart, and heals afterwards",
   {
     skip: captureMissing(),
   },
@@ -171,7 +171,7 @@ test(
     }),
 );
 
-test("rejects a partition that lasts longer than the time to finality", async (t) => {
+test("planning rejects a partition that lasts longer than the time to finality", async (t) => {
   const cwd = scratch(t);
   const file = join(cwd, "long.scenario.ts");
   writeFileSync(

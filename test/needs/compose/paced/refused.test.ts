@@ -65,7 +65,7 @@ async function smallEngine(t: TestContext, megabytes: number): Promise<OwnEngine
   return engine;
 }
 
-test("reports a full disk on the Docker host and cleans up the run", async (t) => {
+test("the compose backend reports a full disk on the Docker host and cleans up the run", async (t) => {
   // This disk is too small for the node's image.
   const engine = await smallEngine(t, 60);
   const cwd = scratch(t);
@@ -78,7 +78,7 @@ test("reports a full disk on the Docker host and cleans up the run", async (t) =
   await nothingLeft(report.runId, SOON_GONE_MS, env);
 });
 
-test("reports the port number if another program takes a published port before the node starts", async (t) => {
+test("the compose backend reports the port number if another program takes a published port before the node starts", async (t) => {
   const cwd = scratch(t);
   const run = start(t, SMOKE, { cwd });
   const isPeers = (name: string) => name.endsWith("_peers");
@@ -103,7 +103,7 @@ test("reports the port number if another program takes a published port before t
   await nothingLeft(report.runId, SOON_GONE_MS);
 });
 
-test("isolates two concurrent runs in the same engine", async (t) => {
+test("the compose backend isolates two concurrent runs in the same engine", async (t) => {
   const cwd = scratch(t);
   const small = (seed: string) => [...SMOKE.slice(0, -1), seed, "--set", "nodes=2", "--duration", "2s"];
   const ends = await Promise.all(["one", "other"].map((seed) => nomosRun(t, small(seed), { cwd })));
@@ -127,7 +127,7 @@ test("isolates two concurrent runs in the same engine", async (t) => {
   );
 });
 
-test("reports that the run folder's disk is full and removes the containers", async (t) => {
+test("the compose backend reports that the run folder's disk is full and removes the containers", async (t) => {
   const cwd = scratch(t);
   const small = join(cwd, "small");
   mkdirSync(small);

@@ -24,7 +24,7 @@ function startRun(t: TestContext, cwd: string, what: readonly string[]): Started
   return start(t, args, { cwd, ownGroup: true });
 }
 
-test("ends a run in containers cleanly on Ctrl-C, with complete logs and report", async (t) => {
+test("Ctrl-C ends a run in containers cleanly, with complete logs and report", async (t) => {
   const cwd = scratch(t);
   const run = startRun(t, cwd, CHAOS);
   await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
@@ -62,7 +62,7 @@ test("after a second Ctrl-C, the guardian process finishes removing the containe
 });
 
 for (const what of ["network", "container"] as const) {
-  test(`removes everything if Ctrl-C arrives just after the first ${what} was created`, async (t) => {
+  test(`a run leaves nothing behind if Ctrl-C arrives just after its first ${what} was created`, async (t) => {
     const cwd = scratch(t);
     const run = startRun(t, cwd, SMALL);
     const started = await awaitEvent(cwd, "the run", (event) => event.type === "run.started");

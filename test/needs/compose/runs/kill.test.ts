@@ -8,7 +8,7 @@ import { killGuardianFirst, killRunner, killWhenThereIs, killWhileImageIsMade } 
 const RUNNER_KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? repeats({ usual: 2, thorough: 5 }));
 const GUARDIAN_KILLS = 1;
 
-test("removes a run in containers after its runner is killed at a random moment", async (t) => {
+test("the guardian process removes a run in containers after its runner is killed at a random moment", async (t) => {
   const ids: string[] = [];
   for (let n = 0; n < RUNNER_KILLS; n++) {
     await t.test(
@@ -21,12 +21,13 @@ test("removes a run in containers after its runner is killed at a random moment"
 });
 
 for (const kind of ["network", "container"] as const) {
-  test(`removes a run after its runner is killed when the first ${kind} appears`, (t) => killWhenThereIs(t, kind));
+  test(`the guardian process removes a run after its runner is killed when the first ${kind} appears`, (t) =>
+    killWhenThereIs(t, kind));
 }
 
-test("leaves no partial image after the runner is killed during a build", (t) => killWhileImageIsMade(t));
+test("no partial image is left after the runner is killed during an image build", (t) => killWhileImageIsMade(t));
 
-test("lists and cleans up a run whose guardian was killed before its runner", async (t) => {
+test("ps lists and clean removes a run in containers whose guardian was killed before its runner", async (t) => {
   for (let n = 0; n < GUARDIAN_KILLS; n++)
     await t.test(`a run is cleaned up after its guardian is killed first (attempt ${n})`, (inner) =>
       killGuardianFirst(inner, n),

@@ -48,7 +48,7 @@ class Layout {
 
 const OCI = "application/vnd.oci.image";
 
-test("loads an image from archives in every supported layout and compression format", async (t) => {
+test("nomos-run loads an image from archives in every supported layout and compression format", async (t) => {
   const cwd = scratch(t);
   const engine = await connectEngine(engineAddress({}), systemClock);
   const { architecture } = engine;
@@ -163,7 +163,7 @@ test("loads an image from archives in every supported layout and compression for
   }
 });
 
-test("recognises an archive by its name, even if a browser has added a suffix such as (1)", (t) => {
+test("nomos-run recognises an archive by its name, even if a browser has added a suffix such as (1)", (t) => {
   const files = [
     "a.tar",
     "a (1).tar",

@@ -9,7 +9,7 @@ import { sshServer, virtualEngine } from "../ways-to-engine.ts";
 /** This exceeds sshd's limits for concurrent logins and for sessions per connection. */
 const NODES = 12;
 
-test(`runs and removes ${NODES} nodes on a remote Docker Engine with a single ssh login`, async (t) => {
+test(`the compose backend runs and removes ${NODES} nodes on a remote Docker Engine with a single ssh login`, async (t) => {
   const { url, env, logins } = await sshServer(t);
   // Put the test's ssh first on this process's PATH too.
   Object.assign(process.env, env);

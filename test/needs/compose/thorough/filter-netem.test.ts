@@ -34,7 +34,7 @@ function median({ trips }: Measured, peer: number): number {
 }
 
 // This machine's kernel may lack netem, so the test boots a user-mode Linux that has it.
-test("delays packets only to the chosen peers and keeps them in order", {
+test("the packet filter delays packets only to the chosen peers and keeps them in order", {
   skip: !existsSync(KERNEL) && "needs user-mode-linux",
 }, (t) => {
   const folder = scratch(t);

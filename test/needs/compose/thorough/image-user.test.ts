@@ -80,7 +80,7 @@ async function starts({ bound }: Pick<Node, "bound">): Promise<number> {
   });
 }
 
-test("runs each node as the user that its image specifies", async (t) => {
+test("the compose backend runs each node as the user that its image specifies", async (t) => {
   const deployer = createComposeDeployer({ env: {}, openTransport });
   const base = await foreignImage(t);
   for (const { user, uid } of [

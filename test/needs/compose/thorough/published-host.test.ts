@@ -9,7 +9,7 @@ const OTHER = Object.values(networkInterfaces())
   .flatMap((addresses) => addresses ?? [])
   .find(({ family, internal, address }) => family === "IPv4" && !internal && !address.startsWith("198.19."))?.address;
 
-test("uses the host in COMPOSE_RUNNER_HOST for published ports", {
+test("the compose backend uses the host in COMPOSE_RUNNER_HOST for published ports", {
   skip: OTHER === undefined ? "this machine has only loopback addresses" : false,
 }, async (t) => {
   const cwd = scratch(t);

@@ -41,7 +41,7 @@ function withoutTools(url: string, dist: string): unknown {
 
 const isRoot = process.getuid?.() === 0;
 
-test("falls back to an existing image or archive if iptables and tc aren't installed", {
+test("the compose backend falls back to an existing image or archive if iptables and tc aren't installed", {
   skip: !isRoot && "needs root",
 }, async (t) => {
   const second = await startSecondEngine(t);

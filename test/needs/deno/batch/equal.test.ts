@@ -38,7 +38,7 @@ for (const name of variants({ usual: ["chaos"], thorough: ["smoke"] })) {
   });
 }
 
-test("detects a simulated workload that waits for a real timer", async (t) => {
+test("nomos-run detects a simulated workload that waits for a real timer", async (t) => {
   const cwd = scratch(t);
   writeFileSync(
     join(cwd, "a.scenario.ts"),

@@ -41,7 +41,7 @@ test("the smoke scenario passes and can be rechecked with only Deno on the PATH"
     const report = readReport(latestRun(options.cwd));
     assert.equal(report.verdict, "passed");
     assert.equal(report.inventory.created, report.inventory.removed);
-    // A shell marks each node's process, and then execs Deno.
+    // A shell tags each node's process as part of the run, and then execs Deno.
     const others = [...programs.values()].filter((program) => program !== realpathSync("/bin/sh"));
     assert.deepEqual(new Set(others), new Set([realpathSync(UNDER_DENO[0])]));
     // The runner, its guardian and three nodes.

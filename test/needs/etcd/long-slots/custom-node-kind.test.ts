@@ -85,7 +85,7 @@ async function awaitCluster(cwd: string): Promise<void> {
   });
 }
 
-test("runs the shipped scenario, in which a real etcd cluster survives a restart and a kill", (t) =>
+test("nomos-run runs the shipped scenario, in which a real etcd cluster survives a restart and a kill", (t) =>
   undisturbed(t, async (cwd) => {
     // A short pause ensures enough writes even on a busy machine.
     const run = start(t, [SHIPPED, "--seed", "etcd", "--set", "workloads.puts.options.pauseMs=50"], { cwd });
@@ -158,7 +158,7 @@ test("an etcd network can be kept and cleaned up, and replaying its run requires
     }
   }));
 
-test("measures how long etcd rejects writes while it has no quorum", THOROUGH, (t) =>
+test("a run measures how long etcd rejects writes while it has no quorum", THOROUGH, (t) =>
   undisturbed(t, async (cwd) => {
     folderWith(
       t,
@@ -187,7 +187,7 @@ test("measures how long etcd rejects writes while it has no quorum", THOROUGH, (
   }),
 );
 
-test("reports which process has taken a stopped etcd member's port", async (t) => {
+test("a run reports which process has taken a stopped etcd member's port", async (t) => {
   const cwd = folderWith(
     t,
     `.withWorkload({
@@ -212,7 +212,7 @@ test("reports which process has taken a stopped etcd member's port", async (t) =
   assert.deepEqual(membersBelow(cwd), []);
 });
 
-test("removes all etcd members after the runner is killed", async (t) => {
+test("no etcd member is left running after the runner is killed", async (t) => {
   const cwd = folderWith(t, '.withRunDuration("60s")');
   const run = start(t, ["own.scenario.ts"], { cwd });
   await awaitCluster(cwd);
@@ -229,7 +229,7 @@ test("removes all etcd members after the runner is killed", async (t) => {
   });
 });
 
-test("says what to install if etcd is missing or too old", async (t) => {
+test("nomos-run says what to install if etcd is missing or too old", async (t) => {
   const old = join(scratch(t), "etcd");
   writeFileSync(old, "#!/bin/sh\necho etcd Version: 3.2.9\n");
   chmodSync(old, 0o755);

@@ -56,7 +56,10 @@ test(
   },
 );
 
-test("mounts the host's KZG file into the pods of nomos nodes", { ...INSIDE, ...THOROUGH }, async (t) => {
+test("the k8s backend mounts the host's KZG file into the pods of nomos nodes", {
+  ...INSIDE,
+  ...THOROUGH,
+}, async (t) => {
   const cwd = scratch(t);
   const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
   const circuits = join(STAND_IN, "nomos/circuits");

@@ -91,7 +91,7 @@ test("--in-cluster runs as a Job, streams its events and downloads the run folde
   assert.equal(await objectsIn(namespace), before);
 });
 
-test("logs in with a credential plugin through a proxy, and renews an expired token", THOROUGH, async (t) => {
+test("nomos-run logs in with a credential plugin through a proxy, and renews an expired token", THOROUGH, async (t) => {
   const cwd = scratch(t);
   const token = await tokenWithRights(t, await givenNamespace(t));
   const entry = await clusterEntry();

@@ -60,7 +60,7 @@ test("the k8s backend reports a namespace that is being deleted", async (t) => {
 });
 
 for (const quota of ["services=2", "requests.memory=200Mi"]) {
-  test(`reports that a run exceeds the namespace quota ${quota}`, async (t) => {
+  test(`the k8s backend reports that a run exceeds the namespace quota ${quota}`, async (t) => {
     const namespace = await givenNamespace(t);
     await kubectl(`create quota small --hard=${quota} -n ${namespace}`);
     await kubectl(`wait --for=jsonpath={.status.used} quota/small -n ${namespace}`);

@@ -5,7 +5,7 @@ import test from "node:test";
 import { carrying, placeCarried } from "../../../../lib/host/docker/containers/carried-files.ts";
 import { nomosRun, scratch } from "../../../support/program.ts";
 
-test("writes the files passed to a process if they are missing, and never overwrites newer ones", (t) => {
+test("a node process writes the files that were passed to it if they are missing, and never overwrites newer ones", (t) => {
   const folder = scratch(t);
   const carried = carrying([
     { path: "node.json", content: '{"ä":"\\n"}' },

@@ -12,7 +12,7 @@ import { scratch } from "../../../support/program.ts";
 
 const VERSION = { Version: "24.0.7", ApiVersion: "1.43", MinAPIVersion: "1.12", Arch: "amd64", KernelVersion: "6.1.0" };
 
-test("sends a container's settings and files only in the request body, not in the URL", async (t) => {
+test("the Docker client sends a container's settings and files only in the request body, not in the URL", async (t) => {
   const folder = scratch(t);
   const socket = join(folder, "engine.sock");
   const requests: { url: string | undefined; body: Promise<unknown> }[] = [];

@@ -20,7 +20,10 @@ function drawExchange(index: number) {
   };
 }
 
-/** Checks that random exchanges have the same outcome through a gate without faults as on a direct connection. */
+/**
+ * Checks that random TCP exchanges have the same outcome through the relay's proxy, without faults, as on a direct
+ * connection.
+ */
 export async function compareExchanges(): Promise<void> {
   const exchanges = Array.from({ length: 150 }, (_, index) => drawExchange(index));
   const script = join(import.meta.dirname, "exchanges.py");

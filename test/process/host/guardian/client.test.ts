@@ -88,7 +88,7 @@ test("the guardian process signals only processes that it started", async () => 
   assert.equal(await guardian.signal(process.pid, "SIGKILL"), false);
 });
 
-test("reports a coded error with the reason when a node can't be started", async () => {
+test("the runner reports a coded error with the reason when a node can't be started", async () => {
   const cases = [
     {
       change: { command: "/no/such/program" },

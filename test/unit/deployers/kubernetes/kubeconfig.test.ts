@@ -26,13 +26,13 @@ test("when kubeconfigs are merged, the first entry with a name wins, and empty o
   assert.equal(loadContext({ ...env, NOMOS_RUN_CONTEXT: "b" }).name, "b");
 });
 
-test("reads a kubeconfig and its token file that were saved by PowerShell", (t) => {
+test("the Kubernetes client reads a kubeconfig and its token file that were saved by PowerShell", (t) => {
   const text = config("a", "a.test:6443", "{ tokenFile: token }").replaceAll("\n", "\r\n");
   const context = loadContext(kubeconfigs(t, Buffer.from(`\ufeff${text}`, "utf16le")));
   assert.deepEqual([context.server, context.config.getCurrentUser()?.token], ["https://a.test:6443", "from-file"]);
 });
 
-test("reports what is wrong with a kubeconfig without quoting its contents", (t) => {
+test("the Kubernetes client reports what is wrong with a kubeconfig without quoting its contents", (t) => {
   const rows: readonly [string, RegExp][] = [
     ["users:\n- token: secret: [", /can't be read: line 2 is not valid YAML$/],
     ["just text", /has no current context$/],
@@ -45,7 +45,7 @@ test("reports what is wrong with a kubeconfig without quoting its contents", (t)
   assert.throws(() => loadContext(kubeconfigs(t)), { message: /^there is no kubeconfig at / });
 });
 
-test("refuses only the Kubernetes contexts that are on the deny list", (t) => {
+test("a Kubernetes context is refused only if it is on the deny list", (t) => {
   const load = (list: string) =>
     loadContext({ ...kubeconfigs(t, config("eks/prod.eu", "https://a.test")), NOMOS_RUN_DENY_CONTEXTS: list });
   for (const list of ["eks/prod.eu", "a, *PROD*", "a eks/*", "*"])
@@ -53,7 +53,7 @@ test("refuses only the Kubernetes contexts that are on the deny list", (t) => {
   for (const list of ["", "prod", "eks/prod...,("]) assert.equal(load(list).name, "eks/prod.eu");
 });
 
-test("connects to the cluster through the proxy unless NO_PROXY covers the server", (t) => {
+test("the Kubernetes client connects to the cluster through the proxy unless NO_PROXY covers the server", (t) => {
   const proxy = (host: string, no_proxy: string) =>
     loadContext({
       ...kubeconfigs(t, config("a", `https://${host}:6443`)),

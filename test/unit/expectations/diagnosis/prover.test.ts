@@ -39,7 +39,7 @@ test("the diagnosis attributes a gap between blocks to nodes that were busy comp
   assert.deepEqual(new Set(gap.blames.map(({ cause }) => cause)), new Set(["prover"]));
 });
 
-test("a gap between blocks is attributed to chance if the provers were busy at another time, or are quick", () => {
+test("a gap between blocks is attributed to chance if the nodes computed proofs at another time, or compute them quickly", () => {
   assert.equal(recorded(900, [20, 23]).history.gaps[0]?.cause, "chance");
   assert.equal(recorded(20, [11, 14]).history.gaps[0]?.cause, "chance");
 });
@@ -49,7 +49,7 @@ test("an empty slot is attributed to slow proving if the slot began before the p
   assert.deepEqual(causes, ["prover", "chance", "chance", "chance"]);
 });
 
-test("a node's slow response is attributed to the prover only if its proofs took that long", () => {
+test("a node's slow response is attributed to its zero-knowledge proofs only if those proofs took that long", () => {
   const causeOf = ({ history }: ReturnType<typeof recorded>) =>
     history.transactions
       .slice(0, 1)
@@ -59,7 +59,7 @@ test("a node's slow response is attributed to the prover only if its proofs took
   assert.equal(causeOf(recorded(900, [3, 3], 14_000)), "slow");
 });
 
-test("provers that are busy most of the time excuse the delays of that period", () => {
+test("if nodes are busy computing proofs most of the time, that excuses the delays of that period", () => {
   const { events } = recorded(900, [1, 20]);
   assert.match(foldMachineTrouble(events)[0] ?? "", /prover was slow: a proof takes 900ms, .* of validator-0 /);
   const excuses = new Excuses(events);
@@ -67,7 +67,7 @@ test("provers that are busy most of the time excuse the delays of that period", 
   assert.equal(excuses.explains({ lateSinceMs: 70_000, atMs: 90_000 }), false);
 });
 
-test("provers with spare capacity excuse no delays", () => {
+test("computing proofs excuses no delays while the nodes have spare capacity", () => {
   const { events } = recorded(400, [1, 20]);
   assert.deepEqual(foldMachineTrouble(events), []);
   assert.equal(new Excuses(events).explains({ lateSinceMs: 20_000, atMs: 30_000 }), false);

@@ -94,7 +94,7 @@ test("a share is valid only for its own index, blob and layout", () => {
   });
 });
 
-test("refuses to recover a blob with inconsistent columns", () => {
+test("the blob decoder refuses to recover a blob with inconsistent columns", () => {
   const honest = encodeBlob(random.bytes(64), 3, 2);
   const columns = honest.shares.map((share) => share.column);
   columns[2] = Uint8Array.from(columns[2] as Uint8Array, (byte) => byte ^ 0xff);

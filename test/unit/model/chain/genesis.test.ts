@@ -63,7 +63,7 @@ test("a genesis with 50 nodes and 1,000 wallets survives a JSON round trip", () 
   assert.notEqual(network("big", 50, 744).genesis.id, big.genesis.id);
 });
 
-test("refuses a genesis that no network can start from", () => {
+test("a genesis that no network can start from is refused", () => {
   const [anna, bob] = leaders;
   const [wallet] = wallets;
   assert.ok(anna && bob && wallet);

@@ -36,12 +36,12 @@ function resigned(block: Block, header: Header, by = anna): Block {
   return { ...block, id, header, signature: by.sign(hexToBytes(id)) };
 }
 
-test("accepts a block from the winner of a slot", () => {
+test("block verification accepts a block from the winner of a slot", () => {
   const block = sealBlock(anna, electorate, net.genesis.id, slotWhere(anna, true), []);
   assert.deepEqual(verifyBlock(block, electorate, PARAMS), { ok: true });
 });
 
-test("refuses an otherwise valid block from a node that lost the lottery", () => {
+test("block verification refuses an otherwise valid block from a node that lost the lottery", () => {
   const slot = slotWhere(anna, false);
   const block = sealBlock(anna, electorate, net.genesis.id, slot, []);
   assert.deepEqual(verifyBlock(block, electorate, PARAMS), {
@@ -88,7 +88,7 @@ test("an altered block is refused, and the reason names the altered part", () =>
   }
 });
 
-test("refuses a block whose transactions don't match its header", () => {
+test("block verification refuses a block whose transactions don't match its header", () => {
   const first = signSelfTransfer(must(net.wallets[0], "wallet"), net.note(0), WALLET_VALUE);
   const block = sealBlock(anna, electorate, net.genesis.id, slotWhere(anna, true), [first]);
   assert.equal(block.header.blockRoot, blockRoot([txHash(first.tx)]));
@@ -138,7 +138,7 @@ test("a leader wins slots as often as the formula predicts, within 4 sigma", () 
   );
 });
 
-test("verifies a whole chain from the genesis, and names an invalid block", () => {
+test("block verification verifies a whole chain from the genesis, and names an invalid block", () => {
   const tx = signSelfTransfer(must(net.wallets[0], "wallet"), net.note(0), WALLET_VALUE);
   const chain = chainOf(net, [[], [tx], [], []]);
   const good = verifyChain(net.genesis, PARAMS, chain);

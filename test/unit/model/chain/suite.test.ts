@@ -97,7 +97,7 @@ const BLOB_OP: ChannelBlob = {
   signer: "44".repeat(32),
 };
 
-test("computes a message id as BLAKE2b-256 of the payload without the opcode", () => {
+test("nomos-run computes a message id as BLAKE2b-256 of the payload without the opcode", () => {
   const payload = `${BLOB_OP.channel}0200000000000000${BLOB_OP.blob}f8000000000000000300000000000000${BLOB_OP.parent}${BLOB_OP.signer}`;
   assert.equal(messageId(BLOB_OP), bytesToHex(hash(hexToBytes(payload))));
   const inscription = {
@@ -110,7 +110,7 @@ test("computes a message id as BLAKE2b-256 of the payload without the opcode", (
   assert.equal(messageId(inscription), bytesToHex(hash(hexToBytes(`${ZERO_ID}020000006869${ZERO_ID}${ZERO_ID}`))));
 });
 
-test("hashes a transaction in the real node's format", () => {
+test("nomos-run hashes a transaction in the real node's format", () => {
   const tx: MantleTx = {
     ops: [BLOB_OP],
     ledger: { inputs: ["55".repeat(32)], outputs: [{ value: 258n, pk: "66".repeat(32) }] },
@@ -123,7 +123,7 @@ test("hashes a transaction in the real node's format", () => {
   assert.equal(txHash(tx), hashToField("NOMOS_MANTLE_TXHASH_V1", hexToBytes(bytes)));
 });
 
-test("hashes a header in the real node's format", () => {
+test("nomos-run hashes a header in the real node's format", () => {
   const header = {
     parent: "aa".repeat(32),
     slot: 513,
@@ -140,7 +140,7 @@ test("hashes a header in the real node's format", () => {
   assert.equal(headerId(header), bytesToHex(hash(hexToBytes(bytes))));
 });
 
-test("derives a note's id from transaction, index, value and owner", () => {
+test("nomos-run derives a note's id from transaction, index, value and owner", () => {
   const pk = notePk(channelSigner().key);
   const ids = [
     noteId("10".repeat(32), 0, 1n, pk),

@@ -101,7 +101,7 @@ for (const [what, events] of NONE) {
   test(`${what} is not reported as a machine problem`, () => assert.deepEqual(foldMachineTrouble(events), []));
 }
 
-test("machine stalls are ignored before the chain is scheduled and after the window closes", () => {
+test("machine stalls are ignored before the chain's start is scheduled and after the judged window closes", () => {
   const events = run(250, stalled(20_000, 5_000));
   const [scheduled, freeze, closed] = events as [RunEvent, RunEvent, RunEvent];
   const reordered = (list: RunEvent[]) => list.map((event, seq) => ({ ...event, seq }));

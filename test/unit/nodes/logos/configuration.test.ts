@@ -26,7 +26,7 @@ function bindingOf(plan: Plan): Binding {
   };
 }
 
-/** The index of the dialect that each release accepts. */
+/** For each release, the index of the configuration format that it accepts. */
 const RELEASES = {
   "0.2.0": 0,
   "0.2.2": 0,

@@ -20,7 +20,10 @@ export function warningsForRealNodes(written: WrittenPlan, deployer = "local"): 
   return warnings.map(({ message, hint }) => `${message} | ${hint}`);
 }
 
-/** Plans a run of real nodes as written, without fitting it. Nothing is started, and no program is needed. */
+/**
+ * Plans a run of real nodes as written, without adjusting it to the nodes' limits. Nothing is started, and no program
+ * is needed.
+ */
 export function plannedForRealNodes(written: WrittenPlan): Plan {
   return resolve(written, { strict: true, drawnSeed: "1", nodeKind: kind.name }, registry).plan;
 }

@@ -4,7 +4,7 @@ import { createNomosKind } from "../../../../lib/nodes/nomos/kind.ts";
 
 const CONSENSUS = { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" } as const;
 
-test("predicts the fraction of occupied slots, even if one node has all the stake", () => {
+test("nomos-run predicts the fraction of occupied slots, even if one node has all the stake", () => {
   const { occupancy } = createNomosKind({}).chain;
   const percent = (...stakes: number[]) =>
     Math.round(

@@ -33,7 +33,7 @@ function load(folder: string, written = "a.scenario.ts"): Promise<LoadedScenario
 
 describe("supported scenario files", () => {
   for (const [feature, files] of Object.entries(FEATURES)) {
-    test(`loads a scenario file with ${feature}`, async () => {
+    test(`the scenario loader loads a scenario file with ${feature}`, async () => {
       const { plan, name } = await load(write(files));
       assert.equal(plan.document.name, "good");
       assert.equal(name, "default");
@@ -43,7 +43,7 @@ describe("supported scenario files", () => {
 
 describe("invalid scenario files", () => {
   for (const [what, { files, written, ...wanted }] of Object.entries(REFUSALS)) {
-    test(`rejects a scenario file and explains the problem: ${what}`, async () => {
+    test(`the scenario loader rejects a scenario file and explains the problem: ${what}`, async () => {
       const folder = write(files);
       const inFolder = (text: string | undefined) => text?.replaceAll("FOLDER", folder).replaceAll("LAB", lab);
       await assert.rejects(load(folder, written), (error) => {
@@ -76,7 +76,7 @@ test("a coded error from building a plan is reported with the line in the user's
   });
 });
 
-test("reports the original line numbers for a compiled file", async () => {
+test("the scenario loader reports the original line numbers for a compiled file", async () => {
   const folder = write({
     "a.scenario.ts": `${IMPORT}\nenum N {\n  A,\n  B,\n}\nexport default scenario(N[0])\n  .withRunDuration("x" as never)\n  .build();\n`,
   });
@@ -108,7 +108,7 @@ test("a scenario's digest covers the file and all its imports, wherever they are
   assert.notEqual(changed.digest, one.digest);
 });
 
-test("caches compiled files by path and content, replaces a damaged one, and ignores a read-only cache", () => {
+test("the scenario loader caches compiled files by path and content, replaces a damaged one, and ignores a read-only cache", () => {
   const folder = join(lab, "cache");
   const compile = (source: string) => scenarioCompiler(folder).compile("/some/a.scenario.ts", source);
   const code = compile("const a: number = 1;");
@@ -135,7 +135,7 @@ test("caches compiled files by path and content, replaces a damaged one, and ign
   assert.equal(scenarioCompiler(file).compile("/some/a.scenario.ts", "const a: number = 1;"), code);
 });
 
-test("times out if a scenario file takes too long to load", async () => {
+test("the scenario loader times out if a scenario file takes too long to load", async () => {
   const folder = write({ "a.scenario.ts": "await new Promise(() => {});" });
   const hurried = { now: systemClock.now, sleep: (_: number, signal?: AbortSignal) => systemClock.sleep(200, signal) };
   await assert.rejects(

@@ -105,7 +105,7 @@ test("a partial write to the search history loses only its own row, even if anot
   }
 });
 
-test("a long search history drops unused rows, but keeps its anomalies and corpus trials", (t) => {
+test("a long search history drops unused rows, but keeps its anomalies and the trials that later searches build on", (t) => {
   const folder = scratch(t);
   const path = join(folder, TABLE_FILE);
   const first = open(folder);

@@ -351,7 +351,7 @@ test("a lagging node's bug is named after a warning that the node keeps logging,
   assert.equal(troubleOf(late)?.warning, "cancelling the download");
 });
 
-test("if a lagging or forked node makes a figure exceed its limit, the finding's title describes the node's behaviour", () => {
+test("if a lagging or forked node makes a metric exceed its limit, the finding's title describes the node's behaviour", () => {
   const folder = join(import.meta.dirname, "../../../batch/released/5ceec8b/local-chaos");
   const { lock, events, report } = readRecordedRun(folder);
   const kind = builtIn().registry.nodeKinds.get(lock.plan.nodeKind) ?? assert.fail("no such node kind");

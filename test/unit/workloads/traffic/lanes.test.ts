@@ -8,7 +8,7 @@ import { ScriptedChain } from "./scripted-chain.ts";
 
 const wallets = (count: number) => walletsWithoutChain("lanes", count);
 
-/** Returns the lanes of this many wallets on a chain whose blocks are final at the depth 3. */
+/** Returns the sending state of this many wallets, on a chain whose blocks are final at depth 3. */
 function lanesOf(count: number) {
   const lanes = new Lanes(wallets(count), 3);
   const chain = new ScriptedChain();

@@ -25,7 +25,7 @@ test("a transaction is resent if the traffic stage ended before the node respond
       {
         async send({ client }, _start, signal) {
           asked++;
-          // The first node never answers, so only the end of the drive ends this call.
+          // The first node never answers, so this call ends only when the traffic stage does.
           if (asked === 1)
             await new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
           const signed = signInscription({ channel: "ab".repeat(32), parent: ZERO_ID, inscription: Uint8Array.of(1) });

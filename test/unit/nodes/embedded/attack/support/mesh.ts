@@ -20,9 +20,9 @@ interface Letter {
 }
 
 /**
- * A full mesh of honest state machines and attackers. Each machine has its own memo unless a shared one is given.
- * Messages arrive immediately and in order, and only {@link at} advances time. Messages to attackers are kept for the
- * test to inspect.
+ * A full mesh of honest state machines and attackers. Each machine has its own cache of verification results unless a
+ * shared one is given. Messages arrive immediately and in order, and only {@link at} advances time. Messages to
+ * attackers are kept for the test to inspect.
  */
 export class Mesh {
   readonly #fixture: Fixture;
@@ -42,7 +42,7 @@ export class Mesh {
   /**
    * @param names the honest nodes of the fixture
    * @param attackers other names that nodes connect to
-   * @param memo a shared memo, to save work
+   * @param memo a shared cache of verification results, to save work
    */
   constructor(
     fixture: Fixture,
