@@ -24,7 +24,10 @@ interface Shown {
   readonly run: Run;
   /** Options that replace those of the run. */
   readonly options?: Readonly<Record<string, unknown>> | ((run: Recorded) => Readonly<Record<string, unknown>>);
-  /** Must match the summary or a finding. Its groups must be names or ids from the run. */
+  /**
+   * A pattern that must match the check's summary or one of its findings. Its capture groups must be names or ids from
+   * the run.
+   */
   readonly says: RegExp;
 }
 

@@ -139,7 +139,7 @@ function runIdBelow(cwd: string): string | undefined {
   try {
     return readdirSync(realpathSync(join(cwd, ".nomos-run/runs")))[0];
   } catch {
-    // It was killed before it created its folder.
+    // The runner was killed before it created its run folder.
     return undefined;
   }
 }

@@ -41,7 +41,7 @@ function queries(): readonly string[] {
   );
 }
 
-test("setup-observability scrapes a run's nodes with Prometheus, which can answer every dashboard query", {
+test("the Prometheus from setup-observability scrapes a run's nodes, and can answer every dashboard query", {
   skip: noPrometheus,
 }, async (t) => {
   const cwd = scratch(t);

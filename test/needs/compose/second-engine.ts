@@ -35,7 +35,7 @@ export class OwnEngine {
       this.#holder.stdin?.end();
       // Unmounts what a killed engine had mounted.
       for (const mount of mountsBelow(this.#folder)) execFileSync("umount", [mount]);
-      // Must come last: an engine hangs on shutdown if its folder is gone.
+      // Remove the folder last, because a Docker Engine hangs on shutdown if its folder is gone.
       rmSync(this.#folder, { recursive: true });
     });
   }
@@ -76,7 +76,8 @@ export class OwnEngine {
     const ended = once(child, "exit");
     child.kill(signal);
     await ended;
-    // Its containerd has ended too, but looks alive if the machine's first process doesn't reap zombies.
+    // Remove the pid file of the engine's containerd. That process has ended too, but looks alive if the machine's init
+    // process doesn't reap zombies.
     rmSync(join(this.#folder, "exec-root/containerd/containerd.pid"), { force: true });
   }
 

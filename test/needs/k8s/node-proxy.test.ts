@@ -30,7 +30,7 @@ const VALUE = btoa("v".repeat(15_000));
 async function socksToCluster(t: TestContext): Promise<string> {
   const { hostname, port } = new URL((await clusterEntry())["server"] ?? "");
   const tunnel = async (socket: Socket) => {
-    // These replies accept the greeting and the request to connect.
+    // The two SOCKS5 replies accept the client's greeting and its request to connect.
     for (const reply of ["0500", "05000001000000000000"]) {
       await once(socket, "data");
       socket.write(reply, "hex");

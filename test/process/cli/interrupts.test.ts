@@ -5,7 +5,7 @@ import { processContext } from "../../../lib/cli/context.ts";
 import { listenForInterrupts } from "../../../lib/cli/interrupts.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 
-/** This is longer than the window in which signals count as duplicates. */
+/** A delay that is longer than the time within which two signals count as one. */
 const LONG_MS = 700;
 
 /** Blocks the event loop, as a stalled machine would. */

@@ -11,7 +11,7 @@ import { EXECUTABLE, scratch } from "../../support/program.ts";
 const LONG = `import { scenario } from "nomos-run";
 export default scenario("long").topologyWith((t) => t.networkStar().validators(1500)).withRunDuration("90s").build();
 `;
-/** This makes the output larger than a pipe's buffer. */
+/** A size that makes the output larger than a pipe's buffer. */
 const MUCH = 128 * 1024;
 
 /** Starts a command in a folder with the scenario `long`. */

@@ -43,7 +43,7 @@ export function openTransport(node: BoundNode): Transport {
 
 let runs = 0;
 
-/** Called after the reservation and before the deployment. */
+/** A hook that is called after a run has reserved its addresses and before it deploys its nodes. */
 export type Reserved = (binding: Binding) => Promise<void>;
 
 /** Starts a run of stand-in nodes on this backend, with a guardian but without a judgement. */

@@ -45,7 +45,7 @@ async function signed(ahead: SignAhead, n: number): Promise<void> {
     timeoutMs: 20_000,
     intervalMs: 5,
     look: () => {
-      // This discards the earlier transfers, which are no longer needed.
+      // Taking the previous transfer discards all earlier ones, which are no longer needed.
       ahead.take(0, n - 1);
       return ahead.waiting > 0 ? { done: true, value: undefined } : { done: false, seen: "none is" };
     },

@@ -42,7 +42,7 @@ describe("explore --against", { concurrency: 2 }, () => {
   it("explore --against reports a removed response field, applies the project's accept list, and agrees with the summary of its shard", async (t) => {
     const { cwd, explore } = project(t, { STAND_IN_CHANGE: "field /network/info n_discovered_peers" });
     writeFileSync(join(cwd, "nomos.config.ts"), 'export default { accept: "rollback" };');
-    // This shard has no trials.
+    // Use the second shard, which gets no trials.
     const flags = ["--against", "./old", "--shard", "2/2", "--jobs", "1", "--accept", "upgrade", "--json"];
     const { code, stdout, stderr } = await explore([...flags, "--out", "results"]);
     assert.equal(code, 0, stdout + stderr);

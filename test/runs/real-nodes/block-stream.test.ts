@@ -7,7 +7,7 @@ import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
-/** Both sides of the cut make blocks, so one node must leave its branch. */
+/** A scenario in which both sides of a partition make blocks, so that one node must abandon its branch. */
 const SOURCE = `import { scenario } from "nomos-run";
 export default scenario("fork")
   .topologyWith((t) => t.validators(3).networkFull().activeSlotCoeff(0.9).securityParam(40))

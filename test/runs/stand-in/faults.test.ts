@@ -93,7 +93,7 @@ test("some configurations pass --check-config but fail at startup", async (t) =>
 
 test("a killed node resumes its stored chain, even with a different genesis", async (t) => {
   const node = await alone(t);
-  // Its chain begins at the same time, because the real node drops stored blocks that lie in the future.
+  // The other genesis has the same start time, because the real node drops stored blocks that lie in the future.
   const [other] = (await network(t, scratch(t), { names: ["b"], k: 2, chance: [9, 10] })) as [RunningNode];
   await node.start().ready();
   const finalAfter = (slot: number) =>

@@ -44,7 +44,7 @@ async function prepare(t: TestContext, { platform = "linux-x86_64", plan = "good
 }
 
 test(
-  "the task that fetches circuits downloads circuits and KZG parameters, and downloads again for another version",
+  "setup-circuits downloads circuits and KZG parameters, and downloads again for another version",
   MAIN_PATH,
   async (t) => {
     const { release, run, read, server, cwd } = await prepare(t);
@@ -85,7 +85,7 @@ test(
   },
 );
 
-test("the task that fetches circuits resumes a download after the connection breaks", async (t) => {
+test("setup-circuits resumes a download after the connection breaks", async (t) => {
   const { release, run, server, read } = await prepare(t, { plan: "cut" });
   release("v0.3.1", "x".repeat(50_000));
   const { code, stdout, stderr } = await run();
@@ -100,7 +100,7 @@ test("the task that fetches circuits resumes a download after the connection bre
   );
 });
 
-test("the task that fetches circuits falls back to another platform's circuits if the requested platform has no release, and says so", async (t) => {
+test("setup-circuits falls back to another platform's circuits if the requested platform has no release, and says so", async (t) => {
   const { release, run, read } = await prepare(t, { platform: "linux-x86_64" });
   release("v0.3.1", "intel");
   for (const platform of ["linux-aarch64", "macos-x86_64"]) {
@@ -112,7 +112,7 @@ test("the task that fetches circuits falls back to another platform's circuits i
   assert.match((await run("platform=macos-aarch64")).stderr, /NR-HOST-DOWNLOAD-MISSING: .*macos-aarch64/);
 });
 
-test("the task that fetches circuits installs circuits from local files while offline, and verifies their checksums", async (t) => {
+test("setup-circuits installs circuits from local files while offline, and verifies their checksums", async (t) => {
   const { release, run, read, server, files, cwd } = await prepare(t);
   const tar = release("v0.3.1", "mine");
   copyFileSync(tar, join(cwd, "given.tar.gz"));
@@ -134,7 +134,7 @@ test("the task that fetches circuits installs circuits from local files while of
   assert.match((await run(...given)).stderr, /NR-TASK-INPUT: \S+given\.kzg doesn't exist/);
 });
 
-test("the task that fetches circuits refuses archives without circuits and archives with malicious paths", async (t) => {
+test("setup-circuits refuses archives without circuits and archives with malicious paths", async (t) => {
   const { run, files, cwd } = await prepare(t);
   mkdirSync(join(cwd, "top"));
   writeFileSync(join(cwd, "top/readme"), "no circuits");
@@ -155,7 +155,7 @@ test("the task that fetches circuits refuses archives without circuits and archi
   assert.ok(!existsSync(join(cwd, "circuits")) && !existsSync(join(files, "readme")));
 });
 
-test("the task that fetches circuits keeps the old circuits if the disk is full", {
+test("setup-circuits keeps the old circuits if the disk is full", {
   skip: process.getuid?.() !== 0 ? "needs root to mount a small disk" : false,
 }, async (t) => {
   const { release, run, read, cwd } = await prepare(t);

@@ -140,7 +140,8 @@ test("doctor shows a cluster's version, and whether the user has enough rights",
   };
   writeFileSync(join(cwd, "config"), JSON.stringify(config));
   const env = { KUBECONFIG: join(cwd, "config"), DOCKER_HOST: `unix://${cwd}/none.sock` };
-  // This server runs no pods, and doctor starts one only if it is asked about Kubernetes.
+  // The fake API server runs no pods, which works because doctor starts a pod only if it is asked specifically about
+  // Kubernetes.
   const admin = (await diagnose("all", env)).diagnoses.find(({ of }) => of === "kubernetes");
   assert.deepEqual(
     admin?.findings.slice(1).map(({ detail }) => detail),

@@ -8,7 +8,7 @@ import { importScenario } from "../../support/scenario-file.ts";
 import { simulate } from "../../support/simulate.ts";
 
 const SEEDS = repeats({ usual: 2, thorough: 50 });
-/** These need Blend, fees, arguments or routes that only real nodes have. */
+/** Shipped scenarios that need Blend, fees, arguments or routes that only real nodes have. */
 const REAL_ONLY: readonly string[] = [
   "blend-edge-nodes",
   "blend-providers-stay-active",

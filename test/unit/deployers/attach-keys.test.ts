@@ -11,7 +11,7 @@ import { asWindows1252, SAVED_AS } from "../../support/saved-as.ts";
 const SECRET = "aa11".repeat(16);
 const entry = (value: string) => `{\n  "secret": "${SECRET}", "note": "${"bb".repeat(32)}", "value": ${value} }`;
 
-test("the reader of wallet key files reads key files in every supported encoding and keeps all digits of amounts", (t) => {
+test("wallet key files are read in every supported encoding, and amounts keep all their digits", (t) => {
   const folder = scratch(t);
   const amounts = [
     "1",
@@ -46,7 +46,7 @@ test("the reader of wallet key files reads key files in every supported encoding
   assert.equal(readKeys(join(folder, "schl\u00fcssel#1 (1).json")).length, amounts.length);
 });
 
-test("the reader of wallet key files refuses invalid key files without showing a secret", (t) => {
+test("an invalid wallet key file is refused without showing a secret", (t) => {
   const path = join(scratch(t), "keys.json");
   for (const [bytes, says] of [
     [

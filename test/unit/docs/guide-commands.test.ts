@@ -20,7 +20,8 @@ function linesRunIn(page: string): string[] {
 test("every command in a guide's code blocks is run by the CI suite or by scripts/soak", () => {
   const missed = GUIDES.flatMap((page) => {
     const run = linesRunIn(page);
-    // This doesn't use the tests' own reader of blocks, so it also finds blocks that the reader overlooks.
+    // Find the code blocks with a separate regular expression, so that blocks that the tests' usual reader overlooks
+    // are found too.
     const code = read(page).match(/^ *```[^]*?^ *```$|^ {4}.*$/gm) ?? [];
     const commands = code.flatMap((text) => text.split("\n")).filter((line) => COMMAND.test(line));
     return commands.filter((line) => !run.includes(line.trim())).map((line) => `${page}: ${line}`);

@@ -1,4 +1,6 @@
-/** These releases couldn't be recorded, so the rules tested here come from their source code alone. */
+/**
+ * Tests the operations of releases that couldn't be recorded, so the rules here come from the node's source code alone.
+ */
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
 import { Draft } from "../../stand-in/chain/draft.ts";

@@ -58,7 +58,7 @@ test("the chaos scenario passes in containers, and the run removes all of them",
     for (const [i, { Config, HostConfig, NetworkSettings }] of inspected.entries()) {
       const { "com.docker.compose.config-hash": configHash, "nomos-run.inputs": inputs, ...labels } = Config.Labels;
       assert.match(configHash ?? "", /^[0-9a-f]{64}$/);
-      // This label comes from the image.
+      // The container inherits the label `nomos-run.inputs` from its image.
       assert.match(inputs ?? "", /^[0-9a-f]{64}$/);
       assert.deepEqual(labels, {
         "nomos-run.run": runId,

@@ -28,7 +28,7 @@ interface PsEntry {
 /** Starts a network that stays up, and returns functions for querying it. */
 async function upNetwork(t: TestContext) {
   let remove = async () => {};
-  // Must run before the folder is removed.
+  // Register this cleanup first, so that it runs before the test's folder is removed.
   t.after(() => remove());
   const cwd = scratch(t);
   const file = join(cwd, "kept.scenario.ts");

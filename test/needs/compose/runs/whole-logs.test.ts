@@ -12,7 +12,7 @@ import { docker } from "../engine-fixture.ts";
 
 test("node logs are complete after nomos-run down, even if a container was restarted manually", async (t) => {
   let remove = async () => {};
-  t.after(() => remove()); // Must run before the folder is removed.
+  t.after(() => remove()); // Must run before the test's folder is removed.
   const cwd = scratch(t);
   const ask = (...args: string[]) => nomosRun(t, args, { cwd });
   const up = await ask("up", scenario("smoke"), "--set", "nodes=2", "--deployer", "compose", "--profile", "fast");

@@ -6,7 +6,7 @@ import { standInPlan } from "../../../process/deployers/stand-in/kind.ts";
 import { listenAt, openTransport, startOn } from "../../../process/deployers/start-on.ts";
 import { sshServer, virtualEngine } from "../ways-to-engine.ts";
 
-/** This exceeds sshd's limits for concurrent logins and for sessions per connection. */
+/** Enough nodes to exceed sshd's limits for concurrent logins and for sessions per connection. */
 const NODES = 12;
 
 test(`the compose backend runs and removes ${NODES} nodes on a remote Docker Engine with a single ssh login`, async (t) => {

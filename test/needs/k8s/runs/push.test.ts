@@ -38,7 +38,7 @@ async function push(host: string, env: Record<string, string>, image: LocalImage
   return registry;
 }
 
-test("push-image pushes a multi-architecture image, and skips the layers that the registry has", async (t) => {
+test("the image registry client pushes a multi-architecture image, and skips the layers that the registry has", async (t) => {
   const { host, log } = await startRegistry(t, "127.0.0.1", null);
   const [folder, other] = [scratch(t), process.arch === "x64" ? "arm64" : "x64"];
   const archive = join(folder, `nomos-run-image-linux-${other}.tar`);
@@ -70,7 +70,7 @@ test("push-image pushes a multi-architecture image, and skips the layers that th
   assert.equal(await loggedIn.pullLogin(SMALL), null, "a public image needs no login in the cluster");
 });
 
-test("push-image logs in to a registry as Docker does, and explains a login that fails", async (t) => {
+test("the image registry client logs in to a registry as Docker does, and explains a login that fails", async (t) => {
   const { host } = await startRegistry(t);
   const PATH = scratch(t);
   const helper = `#!/bin/sh\nread host; [ "$1 $host" = "get ${host}" ] && echo '{"Username": "ada", "Secret": "${PASSWORD}"}'`;
@@ -132,7 +132,7 @@ async function tokenServer(t: TestContext) {
   return { token: { realm, service: "registry", issuer: "tests", rootcertbundle: join(cwd, "cert") } };
 }
 
-test("push-image pushes to a registry that wants bearer tokens, with a password or a refresh token", async (t) => {
+test("the image registry client pushes to a registry that wants bearer tokens, with a password or a refresh token", async (t) => {
   const { host, env } = await startRegistry(t, "127.0.0.1", await tokenServer(t));
   await push(host, env);
   await push(host, dockerConfig(t, { auths: { [host]: { identitytoken: "refresh" } } }));

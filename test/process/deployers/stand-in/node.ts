@@ -8,7 +8,7 @@ import { appendFileSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import process from "node:process";
 
-/** This is more than a bandwidth-limited connection can transfer during a test. */
+/** More bytes than a bandwidth-limited connection can transfer during a test. */
 const BULK_BYTES = 20_000_000;
 
 const { host, ports, stubborn, peers } = JSON.parse(readFileSync(process.argv[2] ?? "", "utf8")) as {

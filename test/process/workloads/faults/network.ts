@@ -177,7 +177,7 @@ export async function peerConnections(cluster: Cluster): Promise<ReadonlySet<str
 async function socketsOf(pid: number): Promise<string[]> {
   const folder = `/proc/${pid}/fd`;
   const links = await Promise.all(
-    (await readdir(folder)).map((fd) => readlink(join(folder, fd)).catch(() => "")), // It may have been closed.
+    (await readdir(folder)).map((fd) => readlink(join(folder, fd)).catch(() => "")), // The descriptor may have been closed.
   );
   return links.flatMap((link) => /^socket:\[(\d+)\]$/.exec(link)?.[1] ?? []);
 }

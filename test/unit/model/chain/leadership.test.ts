@@ -138,7 +138,7 @@ test("a leader wins slots as often as the formula predicts, within 4 sigma", () 
   );
 });
 
-test("block verification verifies a whole chain from the genesis, and names an invalid block", () => {
+test("a whole chain can be verified from the genesis, and the error names an invalid block", () => {
   const tx = signSelfTransfer(must(net.wallets[0], "wallet"), net.note(0), WALLET_VALUE);
   const chain = chainOf(net, [[], [tx], [], []]);
   const good = verifyChain(net.genesis, PARAMS, chain);

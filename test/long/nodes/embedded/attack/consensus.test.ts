@@ -110,7 +110,7 @@ function hashToPoint(alpha: Uint8Array) {
     try {
       return Point.fromBytes(digest.subarray(0, 32), false).clearCofactor();
     } catch {
-      // This isn't a point: try the next counter.
+      // The digest doesn't encode a curve point, so try the next counter.
     }
   }
 }
