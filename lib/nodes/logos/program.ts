@@ -127,7 +127,10 @@ function guessesFor(reported: string, { version, keepsKnown }: ProgramSettings):
   }
   const named = dialectsOf(version);
   if (named)
-    return named.map((dialect) => ({ definition: ownDefinition(dialect), ...(!own && { treatedAs: version }) }));
+    return named.map((dialect) => ({
+      definition: ownDefinition(dialect),
+      ...(!own?.includes(dialect) && { treatedAs: version }),
+    }));
   const message = `LOGOS_BLOCKCHAIN_NODE_VERSION is ${version}, but only ${KNOWN_RELEASES} are known`;
   throw new CodedError("NR-NODE-VERSION", message, { hint: "Unset it, so that the nearest release is tried." });
 }

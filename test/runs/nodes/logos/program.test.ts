@@ -226,6 +226,8 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.equal((await find(like("0.3.5-rc.2", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.0.0", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.4.1", "0.3.1"), { version: "0.3.1" })).treatedAs, "0.3.1");
+    // The excuses for known bugs end with this release.
+    assert.equal((await find(like("0.0.0", "0.4.0-rc.2"), { version: "0.4.0-rc.2" })).treatedAs, "0.4.0-rc.2");
   });
 
   it("findProgram rejects an unknown version that accepts no known files", async (t) => {
