@@ -91,8 +91,17 @@ const EXIT = "exit-on-request";
 function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Violation | null {
   const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
-  const { isMalformed = false, n } = asked;
-  const fields = { route, field, oddity, isMalformed, status, said, ...(n !== undefined && { action: n }) };
+  const { isMalformed = false, n, asTipMoved } = asked;
+  const fields = {
+    route,
+    field,
+    oddity,
+    isMalformed,
+    status,
+    said,
+    ...(n !== undefined && { action: n }),
+    ...(asTipMoved && { asTipMoved }),
+  };
   const finding = (kind: string, does: string, more: Partial<Violation> = {}): Violation => ({
     kind,
     text: `${node} ${does}; the request ${atTime(sentAt)} was ${request}`,

@@ -36,6 +36,8 @@ export interface LoggedError {
   readonly stem: string;
   /** Set if these words are known to prove a bug. */
   readonly isGrave?: true | undefined;
+  /** Set if the run knows the words of the whole message, as it does for a usual error. */
+  readonly isKnown?: true | undefined;
 }
 
 export interface Observed {

@@ -169,10 +169,11 @@ class Errors {
     const first = complaintIn(line);
     if (!first?.isError) return;
     this.#errors++;
-    this.#noteWording(first, node, t);
     const { nodeKind, plan, recorded: events = [] } = this.#ctx;
-    const lacked = this.#lackedTx(line, node, t);
+    const said = nodeKind.protocol?.readLine?.(line);
+    const lacked = said?.type === "lacks" ? this.#whyLacked(said.txPrefix, node, t) : undefined;
     const listed = nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
+    this.#noteWording(first, node, t, listed !== undefined || said?.type === "lacks");
     const usual = lacked === "missed" ? { name: "missed transaction" } : (listed ?? this.#provoked(first, t));
     if (usual) {
       this.#isCalm ??= foldCalmTimes({ events, plan });
@@ -189,13 +190,14 @@ class Errors {
     addToGroup(groups, first, { node, t }, `${endsService} ${lacksOwnTx} ${first.module} ${first.template}`);
   }
 
-  #noteWording({ module, template, message }: Complaint, node: string, t: number): void {
+  #noteWording({ module, template, message }: Complaint, node: string, t: number, isKnown: boolean): void {
     const own = this.#starts.filter((start) => start.node === node);
     const program = (own.findLast((start) => start.t <= t) ?? own[0])?.program?.name;
     if (program === undefined || this.#wordings.size >= MOST_WORDINGS) return;
     const stem = stemOf(shortened(template));
     const isGrave = this.#isGrave(message) || this.#ctx.nodeKind.serviceEnded?.test(message);
-    this.#wordings.set(`${program} ${module} ${stem}`, { program, module, stem, ...(isGrave && { isGrave }) });
+    const wording = { program, module, stem, ...(isGrave && { isGrave }), ...(isKnown && { isKnown }) };
+    this.#wordings.set(`${program} ${module} ${stem} ${isKnown}`, wording);
   }
 
   #isGrave(message: string): boolean {
@@ -214,15 +216,13 @@ class Errors {
     return calm ? { calmCounts: Object.fromEntries(calm.counts) } : {};
   }
 
-  /** Tells why a node lacks the transaction that a line names. Undefined for another line, or if nothing explains it. */
-  #lackedTx(line: string, node: string, t: number): "own" | "missed" | undefined {
-    const { nodeKind, plan, recorded: events = [] } = this.#ctx;
-    const said = nodeKind.protocol?.readLine?.(line);
-    if (said?.type !== "lacks") return undefined;
+  /** Tells why a node lacks a transaction. Undefined if nothing explains it. */
+  #whyLacked(txPrefix: string, node: string, t: number): "own" | "missed" | undefined {
+    const { plan, recorded: events = [] } = this.#ctx;
     this.#hasTx ??= ownTransactions(events, plan.consensus.slotMs);
-    if (this.#hasTx(node, said.txPrefix, t)) return "own";
+    if (this.#hasTx(node, txPrefix, t)) return "own";
     this.#missedTx ??= missedTransactions({ events, plan });
-    return this.#missedTx(node, said.txPrefix) ? "missed" : undefined;
+    return this.#missedTx(node, txPrefix) ? "missed" : undefined;
   }
 
   #recorded({ first, firstAt, lastAt, counts }: LineGroup): Group {

@@ -52,7 +52,16 @@ export const LOG_EVENTS = {
      * named programs.
      */
     wordings: v.optional(
-      v.array(v.object({ program: id, module: v.string(), stem: v.string(), isGrave: v.optional(v.literal(true)) })),
+      v.array(
+        v.object({
+          program: id,
+          module: v.string(),
+          stem: v.string(),
+          isGrave: v.optional(v.literal(true)),
+          /** Set if the run knows the words of the whole message. */
+          isKnown: v.optional(v.literal(true)),
+        }),
+      ),
     ),
     /** The nodes whose logs had already lost their oldest lines. */
     cut: v.array(id),

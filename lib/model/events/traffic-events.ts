@@ -316,6 +316,8 @@ export const TRAFFIC_EVENTS = {
     isTooLong: v.optional(v.literal(true)),
     /** Whether the node answered a normal request afterwards. It had answered one just before the edge-case request. */
     isUpAfter: v.boolean(),
+    /** Set if the node's tip changed between those two requests. */
+    asTipMoved: v.optional(v.literal(true)),
   }),
   /** The wallets' notes in the genesis. Amounts are decimal text. */
   "wallets.funded": v.object({

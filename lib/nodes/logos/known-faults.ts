@@ -9,6 +9,13 @@ const ISSUES = "logos-blockchain/logos-blockchain";
 
 const oneOf = (...values: readonly string[]) => ({ pattern: `^(?:${values.join("|").replace(/[{}.]/g, "\\$&")})$` });
 
+/** The routes that read the wallet's state at a block. */
+const AT_BLOCK = oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers");
+
+/** The other reasons for which the node refuses a stored block. An unknown reason may be a rewording. */
+const OTHER_REASONS =
+  "ParentMissing|FutureBlock|AlreadyApplied|Ledger|Consensus|Serialisation|InvalidBlock|Storage|Mempool|HeaderIdNotFound|ParentIdNotFound|NotStrictlyOlder|OnChain|InvalidSlot|InvalidSignature|InvalidProof";
+
 /** The requests that the node rejects as a client error. Its handlers return status 500 for every error. */
 const MISTAKES: readonly BuildFault["where"][] = [
   // On these routes, even the unchanged sample request can fail: it names something unknown, or needs money or a reward
@@ -24,9 +31,11 @@ const MISTAKES: readonly BuildFault["where"][] = [
     ),
   },
   { route: "POST /wallet/sign/zk", field: { pattern: "^pks\\b" } },
-  { route: oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers"), field: "tip" },
-  // The block that the sample request names can be pruned while the request is on its way.
-  { route: oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers"), said: { pattern: "for unknown block" } },
+  { route: AT_BLOCK, field: "tip" },
+  // The block that the sample request names can be pruned while the request is on its way. In older runs, only the
+  // message shows that.
+  { route: AT_BLOCK, asTipMoved: true },
+  { route: AT_BLOCK, said: { pattern: "for unknown block" } },
   { route: "GET /cryptarchia/headers", field: oneOf("from", "to") },
   { route: "GET /cryptarchia/blocks", field: oneOf("slot_from", "slot_to") },
   { route: oneOf("POST /mempool/add/tx", "POST /blend/transactions/disperse"), field: "mantle_tx.fork_digest" },
@@ -66,7 +75,11 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "chain-rules",
     kind: "height-fell-over-restart",
     where: {},
-    anyOf: [{ refusedFor: "ParentNotOnChain" }, { refusedFor: null, lostAtUncle: true }],
+    anyOf: [
+      { refusedFor: "ParentNotOnChain" },
+      { refusedFor: null, lostAtUncle: true },
+      { refusedFor: { pattern: `^(?!(?:${OTHER_REASONS})$)` }, lostAtUncle: true },
+    ],
     upstream: `${ISSUES}#3627`,
     confirmedIn: AUGUST_2026,
   },

@@ -39,7 +39,11 @@ export const stemIn = ({ lead, failure }: Observation) => lead?.stem ?? failure?
 /** An error counts as much rarer than another if the other was logged in this many times as many runs. */
 const RARER = 4;
 
-const errorsOf = ({ run }: Trial) => run?.observed?.errors ?? [];
+/** A build may reword only the details after a stem, so a known message gets another name than an unknown one. */
+const known = (stem: string) => `${stem} (known)`;
+
+const errorsOf = ({ run }: Trial) =>
+  (run?.observed?.errors ?? []).map((error) => (error.isKnown ? { ...error, stem: known(error.stem) } : error));
 
 /**
  * Returns the requests that each build answered with an error. Failed checks of a run with both builds are left out,
@@ -118,12 +122,13 @@ export class Wording {
     side: Side,
     runsOf: () => Record<"runs" | "controls", readonly Trial[]>,
   ): boolean {
-    const stem = stemIn(observation) ?? "";
+    const start = stemIn(observation) ?? "";
+    const stem = [this.#old, this.#new].some(({ errors }) => errors.has(start)) ? start : known(start);
     const [own, other] = this.#new.errors.has(stem) ? [this.#new, this.#old] : [this.#old, this.#new];
     const error = own.errors.get(stem);
     // A serious error counts as reworded only in runs of the old build alone, because a new node may cause it in an old
     // node.
-    if (stem === "" || !error || other.errors.has(stem) || (error.isGrave && side !== "old")) return false;
+    if (start === "" || !error || other.errors.has(stem) || (error.isGrave && side !== "old")) return false;
     const { runs, controls } = runsOf();
     const unknownTo = ({ errors }: Said, trial: Trial) =>
       new Set(errorsOf(trial).flatMap((one) => (one.module === error.module && !errors.has(one.stem) ? one.stem : [])));

@@ -8,6 +8,7 @@ import { type KnownFault, recognises } from "../../../lib/model/node/known-fault
 import type { Plan } from "../../../lib/model/plan.ts";
 import type { Violation } from "../../../lib/model/verdict.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
+import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import type { KnownBugOptions } from "../../../lib/scenario/builder/known-faults.ts";
 import { planOf, Recording } from "../../support/recording.ts";
@@ -203,6 +204,11 @@ test("a known bug of real nodes is recognised whatever the node's error text, un
   const fell = (fields: Violation["fields"]) => known("height-fell-over-restart", fields);
   assert.equal(fell({ refusedFor: null, lostAtUncle: true }), "uncle-after-restart");
   assert.equal(fell({ refusedFor: null }), undefined);
+  const line = logosProtocol.readLine?.(
+    "ERROR chain: Error processing block: Invalid uncle 0x01: parent not on the chain",
+  );
+  const refusedFor = line?.type === "refused" ? line.reason : null;
+  assert.deepEqual([fell({ refusedFor, lostAtUncle: true }), fell({ refusedFor })], ["uncle-after-restart", undefined]);
   assert.equal(fell({ refusedFor: "InvalidProof", lostAtUncle: true }), undefined);
   const unheard = (usualError: string | null) => known("unheard", { downMs: 500, heardBefore: 0, usualError });
   assert.deepEqual([null, "failed dial"].map(unheard), ["unheard-after-restart", undefined]);

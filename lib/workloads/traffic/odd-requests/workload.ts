@@ -187,16 +187,17 @@ export class OddRequestsWorkload implements Workload {
     if (!node || !tip) return null;
     const route = this.#routeOf(ctx, action);
     const all = oddRequestsTo(route, { ...materialFor(ctx, node), ...tip, forkDigest: this.#forkDigest });
-    return { node, route, request: findRequest(all, action)?.() };
+    return { node, route, tip: tip.tip, request: findRequest(all, action)?.() };
   }
 
-  async #send(ctx: RunContext, { n, action }: Numbered, { node, route, request }: Prepared): Promise<void> {
+  async #send(ctx: RunContext, { n, action }: Numbered, { node, route, tip, request }: Prepared): Promise<void> {
     if (!request) return this.#outcomes.end(ctx, n, "not-started", "this build has no such field");
     const { clock, events, signal } = ctx;
     const { method, path, body, field, oddity, isMalformed } = request;
     const sentAt = clock.now();
     this.#outcomes.begin(n, action);
     const answer = await answerTo(node, { method, path, body }, signal);
+    const after = await tipOf(node, signal);
     events.emit("request.answered", {
       node: node.planned.name,
       route: action.route,
@@ -211,7 +212,8 @@ export class OddRequestsWorkload implements Workload {
       ...answer,
       ...(isMalformed && { isMalformed }),
       ...(answer.status === route.refusesWith && { isRefusal: true }),
-      isUpAfter: (await tipOf(node, signal)) !== null,
+      isUpAfter: after !== null,
+      ...(after && after.tip !== tip && { asTipMoved: true }),
     });
     this.#outcomes.end(ctx, n, answer.status === null ? "unknown" : answer.status < 400 ? "done" : "refused");
   }
@@ -220,6 +222,8 @@ export class OddRequestsWorkload implements Workload {
 interface Prepared {
   readonly node: RunningNode;
   readonly route: RouteSample;
+  /** The node's tip just before the request. */
+  readonly tip: string;
   /** Undefined if the route lacks the action's field in this build. */
   readonly request: OddRequest | undefined;
 }

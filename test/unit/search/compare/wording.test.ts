@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { readErrors } from "../../../../lib/expectations/log-errors/read.ts";
+import { stemOf } from "../../../../lib/model/evidence/log-groups.ts";
 import type { NodeKind } from "../../../../lib/model/node/node-kind.ts";
+import type { RunContext } from "../../../../lib/model/run-context.ts";
+import { logosProtocol } from "../../../../lib/nodes/logos/protocol.ts";
+import { LOGOS_USUAL_ERRORS } from "../../../../lib/nodes/logos/usual-errors.ts";
 import type { WrittenDocument } from "../../../../lib/plan/written.ts";
 import { ObservationQuestion } from "../../../../lib/search/compare/rules/observation.ts";
 import { Seen } from "../../../../lib/search/compare/seen.ts";
@@ -150,4 +155,32 @@ test("two warnings don't count as rewordings of each other once either build has
   assert.equal(stateAfter("new", behind("no peer")), "in both");
   assert.equal(stateAfter("new", behind("no parent")), "undecided");
   assert.equal(stateAfter("old", behind("bad proof")), "undecided");
+});
+
+test("a usual error counts as reworded if only its details have other words, unless the new build logs the usual one too", () => {
+  const isRewordedIn = (oldError: string, newErrors: readonly string[]) => {
+    const plan = planOf({ validators: 2, executors: 0 });
+    const run = new Recording(plan);
+    for (const [i, name] of ["old", "new"].entries()) {
+      const program = { name, version: "0.0.0" };
+      run.at(0, "node.started", { node: `validator-${i}`, start: 1, handle: "", by: "run", program });
+    }
+    const log = (node: string) =>
+      (node === "validator-0" ? [oldError] : newErrors).map((text) => `2026-01-01T00:00:01Z ERROR chain: ${text}`);
+    readErrors({
+      plan,
+      wallAtStart: Date.parse("2026-01-01T00:00:00Z"),
+      nodeKind: { usualErrors: LOGOS_USUAL_ERRORS, protocol: logosProtocol },
+      recorded: [...run.events],
+      events: { emit: run.at.bind(run, 2_000) },
+      cluster: { log, starts: {} },
+    } as unknown as RunContext);
+    const stem = stemOf(newErrors[0] ?? "");
+    return questionOn(logging(stem), [["mixed", runWith(wordsIn(run.events))]]).question.isReworded;
+  };
+  const sending = (cause: string) => `Sending response failed: Error { kind: ${cause} }`;
+  assert.equal(isRewordedIn(sending("connection lost"), [sending("peer is gone")]), true);
+  assert.equal(isRewordedIn(sending("connection lost"), [sending("bad length"), sending("connection lost")]), false);
+  const lacking = (tx: string) => `Failed to reconstruct block from proposal: UnresolvedReference { prefix: ${tx} }`;
+  assert.equal(isRewordedIn(lacking("TxHashPrefix([1, 2])"), [lacking("Prefix(0x0102)")]), true);
 });
