@@ -70,15 +70,25 @@ function judge(evidence: Evidence): Judgement {
   const gaps = cut.length > 0 ? [`the run ended before ${counted(cut.length, "offer")}`] : unconcluded(events);
   const warnings = [...ofCases, ...gaps.map((said) => ({ kind: "untested-case", text: said, fields: { said } }))];
   const facts = `${figures.tested} of ${counted(figures.offers, "offer")} tested${aside}`;
-  const judgement = judgeViolations(evidence, {
+  const verdict = judgeViolations(evidence, {
     facts,
     figures,
     violations: merged(evidence, violations, ({ kind, fields }) => `${kind} ${fields["case"]}`),
     warnings: merged(evidence, warnings, ({ fields }) => String(fields["said"])),
   });
+  const cases = testsByLog(all);
+  const judgement = { ...verdict, ...(Object.keys(cases).length > 0 && { cases }) };
   const doubt = warnings[0]?.text;
   if (judgement.outcome !== "passed" || doubt === undefined) return judgement;
   return { ...judgement, outcome: "inconclusive", doubt, summary: `${doubt}; ${facts}` };
+}
+
+/** Counts the tests of each case that only the node's log can decide. */
+function testsByLog(all: readonly Tried[]): Record<string, number> {
+  const counts: Record<string, number> = {};
+  for (const { case: name, outcome, isFromLog } of all)
+    if (isFromLog) counts[name] = (counts[name] ?? 0) + Number(outcome !== "untested");
+  return counts;
 }
 
 /** Describes each visit of the test peer that didn't end with the test of valid blocks. Visits never overlap. */

@@ -2,6 +2,7 @@
 
 import { counted, duration } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
+import { isOfWording } from "../../nodes/logos/log-lines.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
 import { entriesOf, type Outcome } from "../../search/compare/outcome.ts";
@@ -54,7 +55,7 @@ export function shardsOutput(
   { totals, heading, lines }: ReturnType<typeof joinSearches>[number],
   screen: Screen,
 ): string {
-  const { comparison, verdict, absence, leads, differences, untested, firstError } = totals;
+  const { comparison, verdict, absence, leads, differences, rules, untested, firstError } = totals;
   const details = () => [
     `Coverage\n${rowsText(coverageRows(totals), screen)}`,
     comparison ? comparisonText(comparison, screen) : leads.length > 0 ? leadsText(leads, screen) : "",
@@ -63,7 +64,13 @@ export function shardsOutput(
   const rows: Row[] = [
     trialsRow(totals),
     ...(comparison ? briefRows(comparison) : []),
-    ...actionRows({ saved: {}, differences: comparison ? {} : differences, untested, firstError }),
+    ...actionRows({
+      saved: {},
+      differences: comparison ? ofWording(differences) : differences,
+      rules,
+      untested,
+      firstError,
+    }),
     ...lines,
     ["not tested", untestedParts(totals, []).join(", ")],
   ];
@@ -124,7 +131,12 @@ function ofNewBuild(result: ExploreResult, comparison: Outcome): ExploreResult {
   const { new: fresh, undecided } = entriesOf(comparison);
   const counts = ({ bug }: { bug: string }) =>
     [...fresh, ...undecided].some(({ name }) => isAccepted(name, [nameOf(findingNamed(bug))]));
-  return { ...result, failures: result.failures.filter(counts), differences: {}, leads: [] };
+  return { ...result, failures: result.failures.filter(counts), differences: ofWording(result.differences), leads: [] };
+}
+
+/** Keeps the differences in the log's words. They leave checks untested even if the old build has them too. */
+function ofWording(differences: ExploreResult["differences"]): ExploreResult["differences"] {
+  return Object.fromEntries(Object.entries(differences).filter(([name]) => isOfWording(name)));
 }
 
 /**

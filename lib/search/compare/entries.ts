@@ -1,7 +1,7 @@
 /** Turns the decision on each suspected difference into an entry of the comparison's result. */
 
 import { few, names } from "../../model/evidence/text.ts";
-import { isOfWording, untestedForWording } from "../../nodes/logos/log-lines.ts";
+import { isOfWording } from "../../nodes/logos/log-lines.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { isFinished } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
@@ -169,12 +169,12 @@ function isOfLog({ topic, subject }: Observation, { seen }: Questions): boolean 
   return seen.knownFaults.some(({ id, kind }) => id === subject && kind === "log-error");
 }
 
-/** Returns one entry for all log messages that the new build has reworded. It says what runs can no longer test. */
+/** Returns one entry for all log messages that the new build has reworded. */
 function wordingEntry(reworded: readonly ObservationQuestion[], assumptions: Surroundings["assumptions"]): Entry[] {
   const stems = new Set(reworded.flatMap(({ observation }) => stemIn(observation) ?? []));
-  const untested = untestedForWording(Object.keys(assumptions));
+  const lines = Object.keys(assumptions).filter(isOfWording);
   const parts = [
-    ...(untested ? [untested] : []),
+    ...(lines.length > 0 ? [`the new build rewords ${names(lines)}`] : []),
     ...(stems.size > 0 ? [`the builds word errors differently: ${few([...stems].map((stem) => `"${stem}"`))}`] : []),
   ];
   return parts.length > 0 ? [{ state: "differs", name: "wording", what: parts.join("; ") }] : [];

@@ -4,7 +4,7 @@ import { counted } from "../../model/evidence/text.ts";
 import { printable } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
 import { type ListedBug, otherWays } from "../explore/bug-list.ts";
-import { type ExploreResult, type Row, rowsText } from "../explore/results.ts";
+import { type ExploreResult, type Row, rowsText, untestedForWording } from "../explore/results.ts";
 import { neverReached } from "../generate/coverage.ts";
 import { code, prose } from "../triage/markdown.ts";
 import { isAccepted } from "../triage/observations.ts";
@@ -12,7 +12,7 @@ import { changedCodeText } from "./changed-code.ts";
 import { compareMetrics } from "./metrics.ts";
 import { comparedVerdict, type Entry, entriesOf, type Outcome, type State, symptomsOf, toAccept } from "./outcome.ts";
 
-type Searched = Pick<ExploreResult, "trials" | "themes">;
+type Searched = Pick<ExploreResult, "trials" | "themes"> & Partial<Pick<ExploreResult, "differences" | "rules">>;
 
 const HEADINGS: Readonly<Record<State, string>> = {
   new: "New",
@@ -167,7 +167,8 @@ export function uncompared({ pairs, uncompared: answers, unsampled = 0 }: Outcom
 const PRIVATE = "a finding that may need a private report";
 
 /** Returns the paragraphs of a Markdown page that is safe to publish. */
-export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): string[] {
+export function comparisonPage(outcome: Outcome, searched: Searched): string[] {
+  const { trials, themes } = searched;
   const { against, builds, together, runs, pairs } = outcome;
   const entries = entriesOf(outcome);
   const { verdict, why } = comparedVerdict(outcome, ({ name, isPrivate }) => (isPrivate ? PRIVATE : name));
@@ -200,7 +201,12 @@ export function comparisonPage(outcome: Outcome, { trials, themes }: Searched): 
   const unused = unmatched(outcome);
   const never = neverReached(Object.entries(themes));
   const lacked = Object.entries(outcome.lackedThemes ?? {}).map(([theme, reason]) => `the theme ${theme}: ${reason}`);
-  const missing = [...(never.length > 0 ? [`the themes ${never.join(", ")}`] : []), ...lacked, ...uncompared(outcome)];
+  const missing = [
+    ...(never.length > 0 ? [`the themes ${never.join(", ")}`] : []),
+    ...lacked,
+    ...[untestedForWording(searched) ?? []].flat(),
+    ...uncompared(outcome),
+  ];
   return [
     `## ${verdict.toUpperCase()}: ${prose(briefReason(outcome) ?? why)}`,
     ...(entries.new.length > 0 ? [listOf("new", "1.")] : []),

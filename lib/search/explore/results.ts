@@ -1,14 +1,15 @@
 /** The results of `explore` and `shrink`, as data and as text. */
 
 import { meanOf } from "../../core/statistics/student.ts";
-import { counted } from "../../model/evidence/text.ts";
+import { counted, names } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
-import { isOfWording, untestedForWording } from "../../nodes/logos/log-lines.ts";
+import { isOfWording, untestedWithout } from "../../nodes/logos/log-lines.ts";
 import { chance } from "../../plan/shown.ts";
 import { linesRows } from "../../report/lines-rows.ts";
 import { printable } from "../../report/printable.ts";
 import { paintFor, type Screen } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
+import { CASE_KINDS } from "../../workloads/peer/cases.ts";
 import { neverReached, pairsOf } from "../generate/coverage.ts";
 import { FINISHING } from "../runs/queue.ts";
 import { sizeOf, sizeText } from "../store/failure-file.ts";
@@ -193,10 +194,21 @@ const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> 
   "passed unexpectedly": "didn't show its bug; if that is fixed, remove the mark, which would hide its return",
 };
 
+/** Says what a search couldn't test, because it doesn't know the words of the build's log. */
+export function untestedForWording({
+  differences = {},
+  rules = {},
+}: Partial<Pick<ExploreResult, "differences" | "rules">>): string | null {
+  const { length } = neverReached(Object.entries(rules)).filter((name) => Object.hasOwn(CASE_KINDS, name));
+  const ofPeer = length > 0 ? [`${counted(length, "case")} of the test peer`] : [];
+  const untested = [...untestedWithout(Object.keys(differences)), ...ofPeer];
+  return untested.length > 0 ? `not tested, because the log lacks the known words: ${names(untested)}` : null;
+}
+
 /** Returns the rows about saved scenarios and errors, on which the user may have to act. */
 export function actionRows(
   result: Pick<ExploreResult, "saved" | "differences" | "untested"> &
-    Partial<Pick<ExploreResult, "savedDoubts" | "lines" | "metByShrinking">> & {
+    Partial<Pick<ExploreResult, "rules" | "savedDoubts" | "lines" | "metByShrinking">> & {
       readonly firstError?: { readonly why: string; readonly command?: string | undefined } | null | undefined;
     },
 ): Row[] {
@@ -209,7 +221,7 @@ export function actionRows(
     ...Object.entries(result.savedDoubts ?? {}).map(([file, doubt]): Row => ["", `${file} ${doubt}`]),
     ["", savedBy.has("failed") ? 'to let a bug that you track pass, add .fail("its issue") to its scenario' : null],
     ...differences.map(([what, how], i): Row => [i === 0 ? "differs" : "", `${what}: ${how}`]),
-    ["wording", untestedForWording(Object.keys(result.differences))],
+    ["wording", untestedForWording(result)],
     ...Object.values(result.untested).map((text, i): Row => [i === 0 ? "untested" : "", text]),
     ...(result.lines ? linesRows(result.lines) : []),
     ["shrinking", result.metByShrinking && `also met ${result.metByShrinking.join("; ")}`],

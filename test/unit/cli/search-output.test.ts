@@ -15,11 +15,12 @@ function outcomeWith(entries: Entry[], accept: string[] = []): Outcome {
   return { against: "./main", builds: { old: "a", new: "b" }, accept, entries, doubts: [], trouble: null, ...counts };
 }
 
-function linesOf(comparison: Outcome): string[] {
+function linesOf(comparison: Outcome, more = {}): string[] {
   const search = {
     ...{ name: "nodes", seed: "1", seconds: 600, verdicts: { failed: 9, passed: 12 }, failures: [] },
     ...{ themes: { payments: 1, "long-chain": 0 }, leftOut: { blobs: "only embedded nodes get blobs" } },
     ...{ earlier: { trials: 0, themes: [] }, saved: {}, differences: {}, untested: {}, firstError: null },
+    ...{ rules: {}, ...more },
   };
   const result = { ...search, ...comparedVerdict(comparison), comparison } as unknown as SearchResult;
   return searchOutput(result, false, SCREEN, ".nomos-run/search.html").trim().split("\n");
@@ -98,4 +99,15 @@ test("a symptom named in --accept is listed as accepted, and isn't reported as a
   const lines = linesOf({ ...outcomeWith([finding(1), TIP]), accept: [TIP.name] }).join("\n");
   assert.match(lines, /besides +1 accepted/);
   assert.doesNotMatch(lines, /unmatched|also seen/);
+});
+
+test("a comparison says what other words in the log leave untested, even if both builds have those words", () => {
+  const differences = { "the log line for a loaded chain": "no line has it" };
+  const rules = { "future-slot": 0, "slot-of-parent": 1, "final-too-early": 0 };
+  const outcome = outcomeWith([]);
+  const page = comparisonPage(outcome, { trials: 1, themes: {}, differences, rules });
+  for (const lines of [linesOf(outcome, { differences, rules }), page]) {
+    const text = lines.join(" ").replaceAll(/\s+/g, " ");
+    assert.match(text, /not tested, because the log lacks the known words: lost blocks .* and 1 case of the test peer/);
+  }
 });

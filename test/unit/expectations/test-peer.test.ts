@@ -81,3 +81,15 @@ test("a plan with a test peer is refused without the add-on, in containers, and 
   const means = { allowWrites: true, wallets: 9, isOwnRun: true, hasProcesses: true, withoutTesting: [] };
   assert.equal(workload.attach?.({}, PLAN, means)[0]?.code, "NR-ATTACH-WRITES");
 });
+
+test("the test-peer check counts the cases that need the log, so that a search can name those that it never tested", () => {
+  const data = [
+    tried({ outcome: "untested", isFromLog: true }),
+    tried({ case: "slot-of-parent", outcome: "untested", isFromLog: true }),
+    tried({ case: "slot-of-parent", by: "download", isFromLog: true }),
+    tried({ case: "false-leader-proof" }),
+  ];
+  const events = data.map((event, seq) => ({ v: 1, seq, t: seq, ...event }) as RunEvent);
+  const { cases } = testPeer.judge({ plan: PLAN, events, occupancy: () => 0.5, judgementOf: () => undefined }, {});
+  assert.deepEqual(cases, { "future-slot": 0, "slot-of-parent": 1 });
+});

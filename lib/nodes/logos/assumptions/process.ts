@@ -2,7 +2,7 @@
 
 import { complaintIn } from "../../../model/evidence/log-groups.ts";
 import type { ChainLine } from "../../../model/node/chain-rules.ts";
-import { proposalIn } from "../../real/proposals.ts";
+import { evictedIn, proposalIn } from "../../real/proposals.ts";
 import { LOG_LINES } from "../log-lines.ts";
 import { logosProtocol } from "../protocol.ts";
 import { keepsRunning } from "./alive.ts";
@@ -63,7 +63,8 @@ export const OF_PROCESS: readonly Assumption[] = [
     if (!(await leader.log()).some((line) => asError(line)?.module)) throw differs("no line has `INFO MODULE: TEXT`");
   }),
   inLog("the log line for a node's own block", grows, async ({ leader }) => {
-    if (!(await leader.log()).some(proposalIn)) throw differs("no line has `proposed block HeaderId(HEX)`");
+    if (!(await leader.log()).some((line) => proposalIn(line) && evictedIn(line) !== undefined))
+      throw differs("no line has `proposed block HeaderId(HEX) with N transactions (N removed)`");
   }),
   inLog("the log line for a loaded chain", grows, logs("leader", "loaded", "Chain recovery finished tip_height=N")),
   inLog(

@@ -3,7 +3,8 @@ import test from "node:test";
 import { CodedError, must } from "../../../../lib/core/errors.ts";
 import { boundNode } from "../../../../lib/model/backend/binding.ts";
 import type { Transport } from "../../../../lib/model/node/node-client.ts";
-import { type BenchProcess, FOLLOWER, LEADER } from "../../../../lib/nodes/logos/assumptions/bench.ts";
+import { type Bench, type BenchProcess, FOLLOWER, LEADER } from "../../../../lib/nodes/logos/assumptions/bench.ts";
+import { OF_PROCESS } from "../../../../lib/nodes/logos/assumptions/process.ts";
 import { tryAll } from "../../../../lib/nodes/logos/assumptions/try-all.ts";
 import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { ownDefinition } from "../../../../lib/nodes/logos/files/files.ts";
@@ -79,4 +80,15 @@ test("an interrupt aborts the node request that doctor is waiting for", async ()
   const silent = (name: string) => ({ ...crashing(name), transport: { request, close: async () => undefined } });
   await assert.rejects(trialOf(silent, true, interrupt.signal), /interrupted/);
   assert.deepEqual(aborted, [true]);
+});
+
+test("doctor reports a line about a node's own block that doesn't say how many transactions were removed", async () => {
+  const { try: check } = must(
+    OF_PROCESS.find(({ name }) => name === "the log line for a node's own block"),
+    "the assumption",
+  );
+  const logging = (end: string) =>
+    ({ leader: { log: async () => [`proposed block HeaderId(${"a".repeat(64)}) ${end}`] } }) as unknown as Bench;
+  await check(logging("with 1 transactions (0 removed)"));
+  await assert.rejects(check(logging("with 1 transactions, 0 dropped")), /N removed/);
 });
