@@ -9,6 +9,7 @@ export const OTHER_VARIABLES: readonly OtherVariable[] = [
   { name: "NO_COLOR", meaning: "turns off colours unless it is empty (no-color.org)" },
   { name: "FORCE_COLOR", meaning: "turns on colours even without a terminal; 0 or false turns them off" },
   { name: "TERM", meaning: "`dumb` turns off colours and the live panel" },
+  { name: "COLUMNS", meaning: "width of output that goes to a file or a pipe (default: 120)" },
   { name: "CI", meaning: "makes plain the default reporter, even on a terminal" },
   { name: "BROWSER", meaning: "browser that report --open uses (default: the system's browser)" },
   {

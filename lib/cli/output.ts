@@ -4,7 +4,7 @@ import { systemCode } from "../core/errors.ts";
 import { isDumb, type PanelWriter, type Screen, wantsColor } from "../report/screen.ts";
 import { forOutput } from "./own-secrets.ts";
 
-/** Width to assume if the terminal doesn't report one. */
+/** Width to assume if neither the terminal nor the variable `COLUMNS` gives one. */
 const DEFAULT_COLUMNS = 120;
 
 const DESCRIPTORS = { stdout: 1, stderr: 2 } as const;
@@ -54,7 +54,7 @@ export function outputOf(name: StreamName): Output {
       if (left.length > 0) write(left);
     },
     // A terminal without a size reports 0 columns.
-    columns: () => process[name].columns || DEFAULT_COLUMNS,
+    columns: () => process[name].columns || Number(/^\d{1,4}$/.exec(process.env["COLUMNS"] ?? "")) || DEFAULT_COLUMNS,
     get color() {
       return wantsColor(process.env, isTerminal());
     },

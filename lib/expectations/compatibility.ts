@@ -32,7 +32,7 @@ import type { BuiltInExpectation } from "./kind.ts";
 const KIND = "compatibility";
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 /** A node gets this long to show its stored chain. */
-const LOAD_MS = 30_000;
+export const LOAD_MS = 30_000;
 
 /** A busy node can miss messages for this long. */
 const BUSY_MS = 30_000;

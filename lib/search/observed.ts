@@ -54,6 +54,8 @@ export interface Observed {
   readonly error: string | null;
   /** The reason that a node logged before it or one of its services ended by itself, in a run with both builds. */
   readonly said?: string | undefined;
+  /** The time of the first block about which the nodes disagree for good, if they do. */
+  readonly forkedAtMs?: number | undefined;
   /** True if the run had both builds. Its `facts` are then empty. */
   readonly isMixed: boolean;
   /** The nodes that never ran the old build. */

@@ -14,6 +14,7 @@ import type { Purpose, Side } from "../../lib/search/runs/entries.ts";
 import { measure } from "../../lib/search/runs/measure.ts";
 import { Queue } from "../../lib/search/runs/queue.ts";
 import { type Scenario, Table } from "../../lib/search/runs/table.ts";
+import type { Trace } from "../../lib/search/triage/failure.ts";
 import { asError, type Trial } from "../../lib/search/trial.ts";
 import type { Job } from "../../lib/search/workers/protocol.ts";
 import { astray, type Script as Cause, caused } from "./failures.ts";
@@ -27,6 +28,7 @@ export const NAMES = {
   astray: "finding astray",
   split: "finding split",
   error: "lead error",
+  known: "known bug known",
   tip: "value GET /info tip",
   balance: "value GET /wallet balance",
 } as const;
@@ -40,6 +42,9 @@ const FAILURES: Partial<Record<Shown, Cause & { readonly expectation: string }>>
   astray: { expectation: "keep-up", identity: astray() },
   split: { expectation: "compatibility", role: "proof" },
 };
+
+/** The evidence that every run has for these symptoms. In a mixed network, only the old build logs the error. */
+export type Traces = Partial<Record<Shown, Trace>>;
 
 export const isAnswer = (shown: Shown) => NAMES[shown].startsWith("value ");
 
@@ -57,24 +62,27 @@ export type Script = (run: ScriptedRun) => readonly Shown[] | null;
  * Returns the trial that shows these problems. In a run of the old build, only old nodes can disagree; in a run of the
  * new build, no responses are compared.
  */
-function trialOf(shown: readonly Shown[] | null, side: Side): Trial {
+function trialOf(shown: readonly Shown[] | null, side: Side, traces: Traces): Trial {
   if (!shown) return { verdict: "error", why: "the machine failed", failures: [] };
   const failures = shown.flatMap((bug) => {
     const { expectation, ...cause } = FAILURES[bug] ?? {};
     if (!expectation || (bug === "split" && side !== "mixed")) return [];
-    return { expectation, finding: "", summary: bug, ...caused({ bug, ...cause }) };
+    return { expectation, finding: "", summary: bug, ...caused({ bug, ...cause, ...traces[bug] }) };
   });
   const disagreements = (side === "new" ? [] : shown.filter(isAnswer)).map((one) => ({
     ...{ topic: "value", subject: NAMES[one].replace("value ", ""), fails: true },
     ...{ isNoise: side === "old", nodes: ["a", "b"], values: ["1", "2"] },
   }));
-  const coverage = { themes: [], faults: ["kill"], undecided: [], sometimes: { compatibility: true } };
+  const known = shown.filter((one) => one === "known");
+  const { atMs, stem } = traces.error ?? {};
+  const errors = stem && shown.includes("error") ? [{ stem, module: "", isNew: side === "new" }] : [];
+  const coverage = { known, themes: [], faults: ["kill"], undecided: [], sometimes: { compatibility: true } };
   return {
     verdict: failures.length > 0 ? "failed" : "passed",
     why: "",
     failures,
-    leads: shown.includes("error") ? [{ id: "error", kind: "error", text: "", count: 1 }] : [],
-    run: { coverage, observed: { disagreements, facts: [], newNodes: ["b"] } },
+    leads: shown.includes("error") ? [{ id: "error", kind: "error", text: "", count: 1, atMs, stem }] : [],
+    run: { coverage, observed: { disagreements, errors, facts: [], newNodes: ["b"] } },
   } as unknown as Trial;
 }
 
@@ -103,12 +111,12 @@ function runOf(job: Job): ScriptedRun {
  */
 export async function compared(
   script: Script,
-  { trials = 6, maxRuns = Infinity, jobs = 1, accept = [] as string[] } = {},
+  { trials = 6, maxRuns = Infinity, jobs = 1, accept = [] as string[], traces = {} as Traces } = {},
 ) {
   const runs: (ScriptedRun & { readonly trial: Trial; readonly purpose: Purpose })[] = [];
   const budget = new AbortController();
   let begun = 0;
-  const run = async (job: Job): Promise<Trial> => trialOf(script(runOf(job)), runOf(job).side);
+  const run = async (job: Job): Promise<Trial> => trialOf(script(runOf(job)), runOf(job).side, traces);
   const within = () => budget.signal;
   const queue: Queue = new Queue({
     session: { workers: { run }, interrupted: new AbortController().signal, seconds: 0, within },

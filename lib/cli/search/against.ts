@@ -140,10 +140,10 @@ export function searchResult(
 }
 
 /** Writes a report page for each new bug in a comparison's final result. A failed write only gives a warning. */
-export function withBugPages(result: SearchResult, { comparison, options }: Exploration): SearchResult {
+export function withBugPages(result: SearchResult, { comparison, options, findings }: Exploration): SearchResult {
   if (!result.comparison || !comparison) return result;
   try {
-    return { ...result, comparison: withPages(result.comparison, comparison.questions, options) };
+    return { ...result, comparison: withPages(result.comparison, comparison.questions, { ...options, findings }) };
   } catch (thrown) {
     options.session.note(`warning: ${printable(errorText(thrown))}`);
     return result;

@@ -4,7 +4,7 @@ import { counted, duration } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { isOfWording } from "../../nodes/logos/log-lines.ts";
 import { printable, printableJson } from "../../report/printable.ts";
-import type { Screen } from "../../report/screen.ts";
+import { type Screen, wrap } from "../../report/screen.ts";
 import { entriesOf, type Outcome } from "../../search/compare/outcome.ts";
 import { briefReason, briefRows, comparisonText, newBugsOf } from "../../search/compare/text.ts";
 import { bugList, type ListedBug, otherWays } from "../../search/explore/bug-list.ts";
@@ -44,7 +44,7 @@ export function searchOutput(result: SearchResult, isJson: boolean, screen: Scre
     ...(comparison ? briefRows(comparison) : []),
     ...actionRows(own),
     ["not tested", untestedParts(result, result.earlier.themes).join(", ")],
-    ["details", page && `nomos-run report latest --open    (${page})`, "whole"],
+    ["details", page && ["nomos-run report latest --open", `(${page})`]],
   ];
   const why = (comparison && briefReason(comparison)) ?? result.why;
   return oneScreen({ details, verdict, why, bugs, heading: heading(result), rows }, screen);
@@ -94,7 +94,7 @@ function oneScreen({ details, verdict, why, bugs, heading, rows }: Content, scre
     ...(isVerbose() ? details() : []),
     verdictLine(verdict, why, screen),
     bugList(bugs, screen),
-    `${heading}\n${rowsText(rows, screen)}`,
+    `${wrap(heading, screen.columns(), "")}\n${rowsText(rows, screen)}`,
   ];
   return `\n${blocks.filter(Boolean).join("\n")}`;
 }

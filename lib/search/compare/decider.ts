@@ -155,7 +155,7 @@ export class Decider {
    * Makes the runs that a question has asked for. Skips a run if the question no longer needs it when its turn comes.
    */
   async #make(round: Round, question: Question): Promise<void> {
-    const { purpose } = round;
+    const { purpose, mayWait } = round;
     const isStillWanted = ({ scenario, side }: Wanted) => {
       const now = this.#roundOf(question);
       return now?.purpose === purpose && now.wanted.some((one) => one.scenario.id === scenario.id && one.side === side);
@@ -163,7 +163,8 @@ export class Decider {
     const measurements = round.wanted.map((wanted) => {
       const { scenario, side, runs } = wanted;
       const until = timesWhile(runs, () => isStillWanted(wanted));
-      return this.#options.measure({ purpose, scenario, side, symptom: wasJudged, until, rank: rankOf(round) });
+      const priority = { rank: rankOf(round), mayWait };
+      return this.#options.measure({ purpose, scenario, side, symptom: wasJudged, until, ...priority });
     });
     await Promise.all(measurements);
   }

@@ -13,7 +13,7 @@ import { distinct } from "./outcome.ts";
 import type { Question } from "./question.ts";
 import type { Questions } from "./questions.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
-import { partsOfSplit, SPLIT } from "./split.ts";
+import { SPLIT } from "./split.ts";
 import { BROKEN_WAYS } from "./titles.ts";
 import { stemIn } from "./wording.ts";
 
@@ -32,17 +32,18 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
   const { compatibility, observations, disagreements } = questions;
   const { accept, assumptions, lostThemes = [] } = given;
   const entriesOf = (question: Question) => entryOf(question, findings, given) ?? [];
-  const parts = questions.acceptedSplit ? [] : partsOfSplit(observations, accept);
-  const split = splitEntry(parts, questions, given);
+  const { splits } = questions;
+  const split = splitEntry(questions, given);
   const reworded = observations.filter(({ isReworded }) => isReworded);
   const ways = compatibility?.questions.flatMap(entriesOf) ?? [];
   const ofObservation = (question: ObservationQuestion): Entry | [] => {
-    if (parts.includes(question) || reworded.includes(question)) return [];
+    if (question === splits[0] || reworded.includes(question)) return [];
     // An error that only the old build logs doesn't count as fixed if the new build just words it differently.
     if (reworded.length > 0 && question.side === "old" && isOfLog(question.observation, questions)) return [];
     const entry = entryOf(question, findings, given);
     if (!entry) return [];
     if (entry.state === "in both") return sharedEntry(entry, question, observations) ?? [];
+    if (splits.includes(question)) return { ...entry, symptomOf: SPLIT };
     const host = hostOf(question, observations, findings);
     return host ? { ...entry, symptomOf: host.name } : entry;
   };
@@ -63,19 +64,27 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
     ...disagreements.flatMap(entriesOf),
     ...wordingEntry(reworded, assumptions),
   ];
-  return withSymptoms(distinct(entries), questions, accept);
+  const sequels = questions.sequelsOfSplit
+    .filter(({ name }) => !entries.some((entry) => entry.name === name))
+    .map((question): Entry => ({ ...describedBy(question, findings, given), state: "undecided", symptomOf: SPLIT }));
+  const all = distinct([...entries, ...sequels]);
+  // The runs know a split under the name of its failure.
+  const nameInRuns = (entry: Entry) => (entry === split && splits[0]?.name) || entry.name;
+  return withSymptoms(all, nameInRuns, questions, accept);
 }
 
-/** Returns the result's entry for one suspected difference, with the finding that the search has saved for it. */
-function entryOf(question: Question, findings: readonly Finding[], { shown }: Surroundings): Entry | undefined {
+function entryOf(question: Question, findings: readonly Finding[], given: Surroundings): Entry | undefined {
   const { state } = question.rule();
-  if (!state) return undefined;
+  return state ? { state, ...describedBy(question, findings, given) } : undefined;
+}
+
+/** Describes a question, with the finding that the search has saved for it. */
+function describedBy(question: Question, findings: readonly Finding[], { shown }: Surroundings): Omit<Entry, "state"> {
   const { best, observation, disagreement: _, ...described } = question.describe();
   const { failure, lead } = observation ?? {};
   const finding = observation && findingOf(observation, findings);
   const folder = best?.side === "mixed" ? best.first.run?.folder : null;
   return {
-    state,
     name: question.name,
     ...described,
     title: finding?.title ?? described.title,
@@ -129,38 +138,53 @@ function hostOf(question: ObservationQuestion, all: readonly ObservationQuestion
 }
 
 /** Marks the entries that are symptoms of another one. An accepted entry has no symptoms. */
-function withSymptoms(entries: readonly Entry[], { symptoms }: Questions, accept: readonly string[]): Entry[] {
+function withSymptoms(
+  entries: readonly Entry[],
+  nameInRuns: (entry: Entry) => string,
+  { symptoms }: Questions,
+  accept: readonly string[],
+): Entry[] {
   const free = entries.filter(({ name, symptomOf }) => symptomOf === undefined && !isAccepted(name, accept));
-  const namesIn = (...states: State[]) => free.flatMap(({ state, name }) => (states.includes(state) ? name : []));
+  const namesIn = (...states: State[]) => free.filter(({ state }) => states.includes(state)).map(nameInRuns);
   const ofNew = symptoms.grouped(namesIn("new"), namesIn("undecided", "unconfirmed", "open lead"));
   const ofUndecided = symptoms.grouped(namesIn("undecided").filter((name) => !ofNew.has(name)));
+  const headOf = ({ name, symptomOf }: Entry) => {
+    const own = free.find((one) => one.name === (symptomOf ?? name));
+    const head = own && (ofNew.get(nameInRuns(own)) ?? ofUndecided.get(nameInRuns(own)));
+    return free.find((one) => nameInRuns(one) === head)?.name ?? symptomOf;
+  };
+  const heads = new Map(entries.map((entry) => [entry, headOf(entry)]));
+  // A bug's page names its symptoms.
+  const secret = new Set(entries.flatMap((entry) => (entry.isPrivate && heads.get(entry)) || []));
   return entries.map((entry) => {
-    const symptomOf = ofNew.get(entry.symptomOf ?? entry.name) ?? ofUndecided.get(entry.name);
-    return symptomOf === undefined ? entry : { ...entry, symptomOf };
+    const symptomOf = heads.get(entry);
+    return {
+      ...entry,
+      ...(symptomOf !== undefined && { symptomOf }),
+      ...(secret.has(entry.name) && { isPrivate: true }),
+    };
   });
 }
 
-/**
- * Returns the result's entry for trials in which old and new nodes forked into separate chains, with all the symptoms.
- */
-function splitEntry(
-  parts: readonly ObservationQuestion[],
-  { acceptedSplit }: Questions,
-  { shown }: Surroundings,
-): Entry | undefined {
+/** Describes a chain split between the builds that trials have shown. */
+function splitEntry(questions: Questions, { shown }: Surroundings): Entry | undefined {
+  const { acceptedSplit, splits } = questions;
   const common = { name: SPLIT, title: BROKEN_WAYS[SPLIT] };
   if (acceptedSplit) return { state: "new", ...common, what: "it doesn't work", evidence: acceptedSplit.summary };
-  const { best, observation, evidence } = parts[0]?.describe() ?? {};
+  const { best, observation, evidence, counts } = splits[0]?.describe() ?? {};
   const run = best?.first.run;
-  if (!run) return undefined;
+  if (!best || !run) return undefined;
   const { themes } = run.coverage;
-  const symptoms = new Set(parts.map(({ name }) => name));
   return {
-    state: parts.some(({ state }) => state === "new") ? "new" : "undecided",
+    state: splits.some(({ state }) => state === "new") ? "new" : "undecided",
     ...common,
+    counts,
     what: `it doesn't work${themes.length > 0 ? ` in a trial of ${names(themes)}` : ""}`,
-    evidence: `${observation?.failure?.summary}; ${evidence}; seen as ${names([...symptoms])}`,
+    evidence: `${observation?.failure?.summary}; ${evidence}; seen as ${splits[0]?.name}`,
+    ...questions.refusalIn(best),
     path: run.folder ? shown(run.folder) : undefined,
+    // Any failure of the run may be the cause, and the split's scenario reveals it.
+    isPrivate: best.first.failures.some((failure) => mayBeAttack(failure, undefined)) || undefined,
   };
 }
 

@@ -42,8 +42,10 @@ export const EntrySchema = v.object({
   what: v.optional(v.string()),
   /** A sentence about the runs that support the state. */
   evidence: v.optional(v.string()),
-  /** The reason that a node logged for its exit after an upgrade or a rollback. */
+  /** The reason that a node logged for its exit after an upgrade or a rollback, or for refusing a block. */
   said: v.optional(v.string()),
+  /** The build of the node that refused the block. */
+  saidBy: v.optional(v.picklist(["old", "new"])),
   /** The path of the finding's page or run folder. */
   path: v.optional(v.string()),
   /** The page that describes the bug. Absent in results of 1.0. */

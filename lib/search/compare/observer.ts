@@ -7,6 +7,7 @@ import type { RunEvent } from "../../model/events/events.ts";
 import type { RouteSample } from "../../model/odd-requests.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import { keyMetrics } from "../../report/metrics.ts";
 import type { RunReport } from "../../runner/record/run-report.ts";
 import type { Fact, Observed } from "../../search/observed.ts";
@@ -68,6 +69,9 @@ export class ComparisonObserver {
       build: events.find((event) => event.type === "node.started")?.program ?? null,
       error: report.errors[0]?.code ?? null,
       said: reasonOfExit(events),
+      forkedAtMs: report.expectations
+        .filter(isExpectationThat("forbidsForks"))
+        .flatMap(({ violations = [] }) => violations)[0]?.lateSinceMs,
       isMixed: isMixed(plan),
       newNodes: newNodesIn(events),
       facts: joinFacts(facts),

@@ -69,10 +69,18 @@ export function blinds({ name }: Pick<Entry, "name">): boolean {
   return name.startsWith("assumption ") && name !== `assumption ${PEER_ASSUMPTION}`;
 }
 
+const isChangeOfFields = ({ state, name }: Entry) => state === "differs" && name.startsWith("fields ");
+
 /**
  * Returns the entries that are further symptoms of `bug`. Returns none if `bug` is accepted, or is itself a symptom.
+ * The same added or removed fields in other answers count as symptoms of the first answer that has them.
  */
 export function symptomsOf(bug: Entry, { entries, accept }: Outcome): Entry[] {
+  if (isChangeOfFields(bug)) {
+    const isAlike = (one: Entry) => isChangeOfFields(one) && one.what === bug.what && !isAccepted(one.name, accept);
+    const [first, ...others] = entries.filter(isAlike);
+    return first?.name === bug.name ? others : [];
+  }
   const covered: Partial<Record<State, readonly State[]>> = {
     new: ["new", "undecided", "unconfirmed", "open lead"],
     undecided: ["undecided"],
@@ -84,9 +92,9 @@ export function symptomsOf(bug: Entry, { entries, accept }: Outcome): Entry[] {
   );
 }
 
-/** Ranks an entry: a failed upgrade or another incompatibility is worst, and other entries follow by their harm. */
-function badnessOf({ name, harm = "rule" }: Entry): number {
-  return WAYS.some((way) => way === name) ? -1 - Number(name === "upgrade") : WORST_FIRST.indexOf(harm);
+/** Ranks an entry: a failed upgrade is worst, then any other incompatibility or its cause, and then the rest by harm. */
+function badnessOf({ name, harm = "rule" }: Entry, incompatible: readonly string[]): number {
+  return incompatible.includes(name) ? -1 - Number(name === "upgrade") : WORST_FIRST.indexOf(harm);
 }
 
 /** Returns one entry for each bug or change, by state and worst first. It includes the metrics and the accepted changes. */
@@ -106,7 +114,8 @@ export function entriesOf(outcome: Outcome): Record<State, Entry[]> {
   const stateFor = ({ state, name }: Entry) =>
     state !== "in both" && state !== "fixed" && isAccepted(name, accept) ? "accepted" : state;
   const bugs = entries.filter((entry) => !symptoms.has(entry));
-  const all = [...bugs, ...changed].sort((a, b) => badnessOf(a) - badnessOf(b));
+  const incompatible = WAYS.map((way) => [...symptoms].find(({ name }) => name === way)?.symptomOf ?? way);
+  const all = [...bugs, ...changed].sort((a, b) => badnessOf(a, incompatible) - badnessOf(b, incompatible));
   const byState = STATES.map((state) => [state, all.filter((entry) => stateFor(entry) === state)]);
   return Object.fromEntries(byState);
 }

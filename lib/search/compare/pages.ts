@@ -1,4 +1,7 @@
-/** Writes a page and a scenario for each new bug that no finding describes, such as an answer that differs. */
+/**
+ * Writes a page and a scenario for each new bug that no finding describes, such as an answer that differs. A finding's
+ * own page gets the evidence of the comparison.
+ */
 
 import { mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
@@ -7,6 +10,7 @@ import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
+import type { Findings } from "../explore/findings.ts";
 import type { FindingsOptions } from "../explore/saved-scenarios.ts";
 import { scenarioSource } from "../generate/print.ts";
 import { withExpectation } from "../generate/themes/theme.ts";
@@ -20,12 +24,16 @@ import { entriesOf, type Outcome, symptomsOf } from "./outcome.ts";
 import { programsFor } from "./places.ts";
 import type { Description } from "./question.ts";
 import type { Questions } from "./questions.ts";
-import { partsOfSplit, SPLIT } from "./split.ts";
+import { SPLIT } from "./split.ts";
+import { quoteOf } from "./text.ts";
+import { nodeOf } from "./titles.ts";
 
 /** The files in this folder don't end in `.scenario.ts`, so no search runs them as saved findings. */
 export const DIFFERENCES_FOLDER = "differences";
 
-type Place = Pick<FindingsOptions, "saved" | "session" | "setting">;
+type Place = Pick<FindingsOptions, "saved" | "session" | "setting"> & {
+  readonly findings: Pick<Findings, "addComparison">;
+};
 
 /**
  * Writes the missing pages, and returns the outcome with their paths.
@@ -33,15 +41,27 @@ type Place = Pick<FindingsOptions, "saved" | "session" | "setting">;
  */
 export function withPages(outcome: Outcome, questions: Questions, place: Place): Outcome {
   const pages = new Map<Entry, string>();
-  for (const entry of entriesOf(outcome).new.filter(({ page }) => page === undefined)) {
+  const { new: fresh, undecided } = entriesOf(outcome);
+  for (const entry of [...fresh, ...undecided]) {
+    const symptoms = symptomsOf(entry, outcome).map((one) => ({ line: lineAbout(one), isPrivate: one.isPrivate }));
+    if (entry.page && entry.evidence) place.findings.addComparison(entry.page, { rate: entry.evidence, symptoms });
+  }
+  for (const entry of fresh.filter(({ page }) => page === undefined)) {
     const named = questions.decider.questions.filter((one) => place.session.hide(one.name) === entry.name);
-    const ofSplit = entry.name === SPLIT ? partsOfSplit(questions.observations, outcome.accept) : [];
+    const ofSplit = entry.name === SPLIT ? questions.splits : [];
     const described = [...named, ...ofSplit].find((one) => one.rule().state === "new")?.describe();
     const page = described && writePage(entry, described, symptomsOf(entry, outcome), place);
     if (page) pages.set(entry, page);
   }
   const entries = outcome.entries.map((entry) => (pages.has(entry) ? { ...entry, page: pages.get(entry) } : entry));
   return { ...outcome, entries };
+}
+
+/** Describes a symptom in Markdown. A split has no page of its own then, so its line has all its evidence. */
+function lineAbout(symptom: Entry): string {
+  const { name, what, evidence, path } = symptom;
+  const facts = [what, ...(name === SPLIT ? [evidence, quoteOf(symptom), path && `the logs are in ${path}`] : [])];
+  return [code(name), prose(facts.filter(Boolean).join("; "))].filter(Boolean).join(": ");
 }
 
 function writePage(entry: Entry, described: Description, symptoms: readonly Entry[], place: Place): string | undefined {
@@ -66,14 +86,14 @@ function writePage(entry: Entry, described: Description, symptoms: readonly Entr
   const heading = [title, command];
   const { hide } = session;
   const source = scenarioSource(hide(document), hide(heading), hide(lender), hide(programsOf(described, document)));
-  const also = symptoms.map((one) => `- ${code(one.name)}${one.what ? `: ${prose(one.what)}` : ""}`);
+  const also = symptoms.map((one) => `- ${lineAbout(one)}`);
   const steps = stepsInWords(hide(document)).map((step, i) => `${i + 1}. ${prose(step)}`);
   const parts = [
     `# ${prose(title)}`,
     ...(entry.isPrivate ? ["**Keep this page private.** A stranger may be able to cause this bug."] : []),
     `${code(entry.name)}${entry.what ? `: ${prose(entry.what)}` : ""}`,
     ...(entry.evidence ? [`Evidence: ${prose(entry.evidence)}.`] : []),
-    ...(entry.said ? ["The node logged:", block(hide(entry.said), "text")] : []),
+    ...(entry.said ? [`This is what ${nodeOf(entry.saidBy)} logged:`, block(hide(entry.said), "text")] : []),
     ...(disagreement ? answersOf(hide(disagreement)) : []),
     ...(also.length > 0 ? ["## The same runs have also shown", also.join("\n")] : []),
     "## How to repeat it",

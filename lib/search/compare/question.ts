@@ -33,6 +33,8 @@ export interface Round {
   readonly seconds: number;
   /** The estimated total number of runs needed to decide whether the failure or difference is new. */
   readonly proofRuns: number;
+  /** Set if the runs wait for the first round of trials, because they will probably confirm nothing. */
+  readonly mayWait?: boolean;
 }
 
 export interface Ruling {
@@ -44,7 +46,7 @@ export interface Ruling {
 
 /** A ruling's evidence, in words and numbers. */
 export interface Description
-  extends Pick<Entry, "title" | "counts" | "route" | "what" | "evidence" | "said" | "isWeak"> {
+  extends Pick<Entry, "title" | "counts" | "route" | "what" | "evidence" | "said" | "saidBy" | "isWeak"> {
   /** The case with the strongest evidence, and the side on which it ran. */
   readonly best?: (Case & { readonly side: Side }) | undefined;
   readonly observation?: Observation;

@@ -1,6 +1,7 @@
 /** Opens a question for each failure or difference that a comparison sees, and records the scenarios that showed it. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
+import { LOAD_MS } from "../../expectations/compatibility.ts";
 import { coverage } from "../../expectations/coverage.ts";
 import type { Side } from "../runs/entries.ts";
 import type { Scenario, Table } from "../runs/table.ts";
@@ -11,8 +12,10 @@ import {
   hasManyCauses,
   isAccepted,
   isFault,
+  nameOf,
   type Observation,
   observationsOf,
+  shownIn,
   wasJudged,
 } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
@@ -24,7 +27,7 @@ import { DisagreementQuestion, disagreementKey, disagreementsOf } from "./rules/
 import { type Background, ObservationQuestion, observationKey } from "./rules/observation.ts";
 import { swapOf } from "./scenarios.ts";
 import type { Seen } from "./seen.ts";
-import { followsSplit, isSplit, SPLIT, splitIn } from "./split.ts";
+import { followsSplit, isSplit, refusalIn, SPLIT, splitIn } from "./split.ts";
 import { Symptoms } from "./symptoms.ts";
 
 interface Options extends DeciderOptions, Pick<Background, "smaller"> {
@@ -55,6 +58,7 @@ export class Questions {
   readonly #background: Background;
   readonly #observations = new Map<string, ObservationQuestion>();
   readonly #disagreements = new Map<string, DisagreementQuestion>();
+  #splits: readonly ObservationQuestion[] | undefined;
 
   constructor(options: Options) {
     const { seen, queue, smaller } = options;
@@ -75,6 +79,39 @@ export class Questions {
     return [...this.#disagreements.values()];
   }
 
+  /**
+   * The open questions about nodes of a mixed network that ended up on different chains. The first has the best
+   * evidence. Questions that `accept` lists are left out.
+   */
+  get splits(): readonly ObservationQuestion[] {
+    this.#splits ??= this.#findSplits();
+    return this.#splits;
+  }
+
+  #findSplits(): ObservationQuestion[] {
+    const all = this.observations
+      .filter(({ side, observation }) => side === "mixed" && isSplit(observation.failure))
+      .filter(
+        ({ name, state }) => (state === "new" || state === "undecided") && !isAccepted(name, this.#options.accept),
+      );
+    // A failure after an upgrade may come from the node's stored state.
+    const ofMixing = all.filter(({ openCases: [best] }) => best && swapOf(best.scenario));
+    const main = ofMixing.find(({ state }) => state === "new") ?? ofMixing[0];
+    return main && !this.acceptedSplit ? [main, ...all.filter((other) => other !== main)] : [];
+  }
+
+  /** The questions that have no answer of their own, because one of those splits explains what their runs showed. */
+  get sequelsOfSplit(): ObservationQuestion[] {
+    const follows = ({ cases, observation }: ObservationQuestion) =>
+      cases.some(({ first }) => this.#followsOpenSplit(first, observation));
+    return this.observations.filter((one) => one.side === "mixed" && follows(one) && one.state === null);
+  }
+
+  /** Returns the error with which a node has probably refused the other build's block. */
+  refusalIn({ scenario, first }: Case): ReturnType<typeof refusalIn> {
+    return refusalIn(first, this.#table.resultsOf(scenario, "old"));
+  }
+
   /** False if the builds can't share a network, so that each must run alone. */
   get sharesChain(): boolean {
     return this.#options.hasTwoValidators && this.compatibility?.canMix !== false && !this.acceptedSplit;
@@ -87,8 +124,9 @@ export class Questions {
    */
   get mayProofsWait(): boolean {
     const { trial = [], confirm = [] } = Object.groupBy(this.#table.rows, ({ purpose }) => purpose);
-    const repeats = confirm.filter(({ scenario }) => !this.compatibility?.wayOf({ id: scenario }));
-    return this.decider.hasFailed || repeats.length >= 2 * USUAL_PROOF_RUNS + trial.length;
+    // The first run of a compatibility test is no rerun.
+    const tests = new Set(confirm.flatMap(({ scenario }) => this.compatibility?.wayOf({ id: scenario }) ?? []));
+    return this.decider.hasFailed || confirm.length - tests.size >= 2 * USUAL_PROOF_RUNS + trial.length;
   }
 
   /** Asks whether two different builds can work together. */
@@ -120,6 +158,7 @@ export class Questions {
       const question = getOrMake(this.#disagreements, disagreementKey(disagreement), open);
       question.add({ ...found, disagreement, swapped: swapOf(found.scenario) });
     }
+    this.#splits = undefined;
     this.decider.review();
   }
 
@@ -153,18 +192,24 @@ export class Questions {
     const way = this.compatibility?.wayOf(scenario);
     // No old node is left after an upgrade of all nodes, so there are no two builds to split.
     const isUpgrade = way === "upgrade" || way === "upgrade with Blend" || way === "rollback";
-    // A crash on the other build's database counts as an incompatibility, but a crash on its network messages is a bug.
-    const mayBeWay = isUpgrade || roleOf(observation.failure) !== "crash";
+    // A crash on the other build's database counts as an incompatibility, but any other crash is a bug.
+    const mayBeWay = roleOf(observation.failure) !== "crash" || (isUpgrade && comesWhileLoading(trial, observation));
     if (mayBeWay && this.compatibility?.speaksFor(scenario, trial)) return true;
-    if (this.acceptedSplit && !isUpgrade && this.#isPartOfSplit(scenario, trial, observation)) return true;
+    if (!isUpgrade && this.#isPartOfSplit(scenario, trial, observation)) return true;
     if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
     const state = this.#observations.get(observationKey("new", observation))?.state;
     return state === "new" || state === "undecided";
   }
 
-  /** Returns true if the accepted split of the builds can have caused an observation. */
+  #followsOpenSplit(trial: Trial, observation: Observation): boolean {
+    if (isSplit(observation.failure) || !followsSplit(trial, observation)) return false;
+    return this.splits.some((split) => shownIn(trial).has(split.observation));
+  }
+
+  /** Returns true if a split of the builds that is accepted or reported can have caused an observation. */
   #isPartOfSplit(scenario: Scenario, trial: Trial, observation: Observation): boolean {
-    if (!followsSplit(trial, observation)) return false;
+    const follows = this.acceptedSplit ? followsSplit(trial, observation) : this.#followsOpenSplit(trial, observation);
+    if (!follows) return false;
     // Don't blame a rule violation on the fork until the new build has run the scenario alone. If that run violates the
     // rule too, the violation is investigated separately.
     const { failure } = observation;
@@ -186,4 +231,11 @@ export class Questions {
     await this.decider.settled([question, ...this.observations.filter(sharesFile)]);
     return question.isShared || this.decider.isSymptom(question);
   }
+}
+
+/** Returns true if a run's nodes have this crash only while they load their chain after a restart. */
+function comesWhileLoading({ failures }: Trial, crash: Observation): boolean {
+  return failures
+    .filter((one) => nameOf(findingOf(one)) === nameOf(crash))
+    .every(({ trace }) => (trace?.atMs ?? Infinity) - (trace?.story?.restartedAt ?? -Infinity) <= LOAD_MS);
 }

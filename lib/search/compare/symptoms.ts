@@ -2,35 +2,45 @@
  * Tells which symptoms belong to one bug, by the runs that showed them:
  *
  * 1. A crash is always a bug of its own.
- * 2. A delay or a logged error belongs to a failure, as long as no run shows it without one.
+ * 2. A delay or a logged error belongs to a failure, as long as no run shows it without one. A broken rule that most
+ *    scenarios show would hide every other bug that way, so it explains only what comes in half of them.
  * 3. Any other two symptoms belong together as long as no run shows one without the other. That says nothing about
- *    symptoms that most scenarios show, unless both are answers of one route.
+ *    symptoms that most scenarios show, unless both are about one route.
  * 4. A differing answer belongs to a broken rule about the same route, as long as no run shows it without that.
+ * 5. A split of the builds belongs to an invalid transaction in the block at which the chains part. Rule 3 applies too,
+ *    but not to a symptom that begins after the split.
  *
  * The most telling symptom names the bug.
  */
 
 import { getOrMake } from "../../core/get-or-make.ts";
+import { compatibility } from "../../expectations/compatibility.ts";
 import type { Side } from "../runs/entries.ts";
 import { roleOf } from "../triage/identity.ts";
 import { findingOf, isFault, nameOf, type Observation, observationsOf, wasJudged } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
 import { disagreementsOf } from "./rules/disagreement.ts";
+import { causesSplit, isLaterThanSplit } from "./split.ts";
 
 /** The kinds of evidence for a bug, from the most informative to the least. */
-const ROLES = ["crash", "proof", "answer", "symptom", "lead"] as const;
+const ROLES = ["crash", "proof", "answer", "split", "symptom", "lead"] as const;
 
-/** The violations that say that a route's answer is wrong, with that route. */
-const JUDGED_ROUTES = new Map([
-  ["final-stream-wrong", "GET /cryptarchia/lib-stream"],
-  ["block-stream-wrong", "GET /cryptarchia/events/blocks/stream"],
-]);
+/** The routes that have rules of their own, by the start of the names of their violations. */
+const JUDGED_ROUTES = [
+  ["final-stream-", "GET /cryptarchia/lib-stream"],
+  ["block-stream-", "GET /cryptarchia/events/blocks/stream"],
+] as const;
+
+const routeOf = ({ failure }: Observation) => JUDGED_ROUTES.find(([start]) => failure?.finding.startsWith(start))?.[1];
 
 interface Run {
   readonly scenario: string;
-  /** Only a run with both builds can show that their answers differ. */
+  /** Only a run with both builds can show that their answers differ, or that they split. */
   readonly isMixed: boolean;
+  /** The names of the symptoms that have caused the run's split, and of those that began well after it. */
+  readonly splitBy: Set<string>;
+  readonly afterSplit: Set<string>;
 }
 
 interface Symptom {
@@ -40,7 +50,10 @@ interface Symptom {
   readonly runs: Set<Run>;
 }
 
-const roleIn = ({ failure, lead }: Observation): Symptom["role"] => (lead && !failure ? "lead" : roleOf(failure));
+function roleIn({ failure, lead }: Observation): Symptom["role"] {
+  if (failure?.expectation === compatibility.kind) return "split";
+  return lead && !failure ? "lead" : roleOf(failure);
+}
 
 export class Symptoms {
   /** In the order in which they were first seen. */
@@ -49,13 +62,17 @@ export class Symptoms {
 
   add(scenario: string, side: Side, trial: Trial): void {
     if (side === "old" || !wasJudged(trial)) return;
-    const run = { scenario, isMixed: side === "mixed" };
+    const run = { scenario, isMixed: side === "mixed", splitBy: new Set<string>(), afterSplit: new Set<string>() };
     this.#scenarios.all.add(scenario);
     if (run.isMixed) this.#scenarios.mixed.add(scenario);
     const note = (name: string, role: Symptom["role"], route?: string) =>
       getOrMake(this.#all, name, () => ({ name, role, route, runs: new Set<Run>() })).runs.add(run);
-    for (const one of [...observationsOf(trial).filter(isFault), ...trial.failures.map(findingOf)])
-      note(nameOf(one), roleIn(one), JUDGED_ROUTES.get(one.failure?.finding ?? ""));
+    for (const one of [...observationsOf(trial).filter(isFault), ...trial.failures.map(findingOf)]) {
+      const name = nameOf(one);
+      note(name, roleIn(one), routeOf(one));
+      if (causesSplit(trial, name)) run.splitBy.add(name);
+      if (isLaterThanSplit(trial, name)) run.afterSplit.add(name);
+    }
     for (const one of disagreementsOf(trial).filter(({ fails, isNoise }) => fails && !isNoise))
       note(nameOf(one), "answer", routeIn(one.subject));
   }
@@ -71,15 +88,33 @@ export class Symptoms {
     const bugs: Symptom[] = [];
     const bugNames = new Map<string, string>();
     for (const symptom of sorted) {
-      const bug = causeOf(symptom, bugs) ?? bugs.find((other) => this.#comeTogether(symptom, other));
+      const bug = this.#causeOf(symptom, bugs) ?? bugs.find((other) => this.#comeTogether(symptom, other));
       if (bug && symptom.role !== "crash") bugNames.set(symptom.name, bug.name);
       else if (mayName.includes(symptom.name)) bugs.push(symptom);
     }
     return bugNames;
   }
 
+  /** Returns the failure that has come most often with an effect, if each run of the effect had one that explains it. */
+  #causeOf(effect: Symptom, bugs: readonly Symptom[]): Symptom | undefined {
+    if (rankOf(effect) < ROLES.indexOf("split")) return undefined;
+    const isCoincidence = (cause: Symptom) =>
+      cause.role !== "crash" &&
+      this.#isCommon([...cause.runs]) &&
+      2 * scenariosOf(effect.runs) < scenariosOf(cause.runs);
+    const explains = (cause: Symptom, run: Run) =>
+      effect.role === "split" ? run.splitBy.has(cause.name) : cause.runs.has(run);
+    const causes = bugs
+      .filter((bug) => bug.role !== "answer" && rankOf(bug) < rankOf(effect))
+      .filter((bug) => effect.role === "split" || !isCoincidence(bug));
+    const runs = [...effect.runs];
+    if (!runs.every((run) => causes.some((cause) => explains(cause, run)))) return undefined;
+    const shared = (cause: Symptom) => runs.filter((run) => explains(cause, run)).length;
+    return causes.toSorted((a, b) => shared(b) - shared(a))[0];
+  }
+
   #comeTogether(first: Symptom, second: Symptom): boolean {
-    const needsBoth = first.role === "answer" || second.role === "answer";
+    const needsBoth = [first, second].some(({ role }) => role === "answer" || role === "split");
     const runsOf = ({ runs }: Symptom) => [...runs].filter(({ isMixed }) => isMixed || !needsBoth);
     const runs = runsOf(first);
     const isOfOneRoute = first.route !== undefined && first.route === second.route;
@@ -87,20 +122,16 @@ export class Symptoms {
       return runs.every((run) => second.runs.has(run));
     if (runs.length === 0 || runs.length !== runsOf(second).length) return false;
     if (!runs.every((run) => second.runs.has(run))) return false;
-    if (isOfOneRoute) return true;
-    const scenarios = new Set(runs.map(({ scenario }) => scenario));
-    return 2 * scenarios.size <= this.#scenarios[needsBoth ? "mixed" : "all"].size;
+    if (first.role === "split" && runs.some(({ afterSplit }) => afterSplit.has(second.name))) return false;
+    return isOfOneRoute || !this.#isCommon(runs, needsBoth ? "mixed" : "all");
+  }
+
+  /** Returns true if these runs cover most scenarios. */
+  #isCommon(runs: readonly Run[], among: "all" | "mixed" = "all"): boolean {
+    return 2 * scenariosOf(runs) > this.#scenarios[among].size;
   }
 }
 
 const rankOf = ({ role }: Symptom) => ROLES.indexOf(role);
 
-/** Returns the failure that has come most often with a delay or a logged error, if each of its runs had a failure. */
-function causeOf(effect: Symptom, bugs: readonly Symptom[]): Symptom | undefined {
-  if (effect.role !== "symptom" && effect.role !== "lead") return undefined;
-  const causes = bugs.filter((bug) => bug.role !== "answer" && rankOf(bug) < rankOf(effect));
-  const runs = [...effect.runs];
-  if (!runs.every((run) => causes.some((cause) => cause.runs.has(run)))) return undefined;
-  const shared = (cause: Symptom) => runs.filter((run) => cause.runs.has(run)).length;
-  return causes.toSorted((a, b) => shared(b) - shared(a))[0];
-}
+const scenariosOf = (runs: Iterable<Run>) => new Set(Array.from(runs, ({ scenario }) => scenario)).size;

@@ -11,6 +11,8 @@ import { isAccepted } from "../triage/observations.ts";
 import { changedCodeText } from "./changed-code.ts";
 import { compareMetrics } from "./metrics.ts";
 import { comparedVerdict, type Entry, entriesOf, type Outcome, type State, symptomsOf, toAccept } from "./outcome.ts";
+import { SPLIT } from "./split.ts";
+import { nodeOf } from "./titles.ts";
 
 type Searched = Pick<ExploreResult, "trials" | "themes"> & Partial<Pick<ExploreResult, "differences" | "rules">>;
 
@@ -33,15 +35,24 @@ const MAX_BRIEF_ROWS = 3;
 
 const placeOf = ({ page, path }: Entry) => page ?? path;
 
+/** Quotes the reason that a node has logged, if the entry has one. */
+export function quoteOf({ said, saidBy }: Entry): string | undefined {
+  return said && `${saidBy ? nodeOf(saidBy) : "the node"} logged: ${said}`;
+}
+
 /** Returns the new bugs of a comparison, worst first. */
 export function newBugsOf(outcome: Outcome): ListedBug[] {
   return entriesOf(outcome).new.map((entry) => {
-    const { name, title, what, counts, evidence, said, isPrivate } = entry;
+    const { name, title, what, counts, evidence, isPrivate } = entry;
+    const symptoms = symptomsOf(entry, outcome);
+    const split = symptoms.find((one) => one.name === SPLIT);
     const rate = counts && `${counts.hits} of ${counted(counts.repeats, "run")}; old build 0 of ${counts.controls}`;
     return {
       title: title ?? [name, what].filter(Boolean).join(": "),
-      reason: said ? `the node logged: ${said}` : counts ? undefined : evidence,
-      facts: [rate, otherWays(symptomsOf(entry, outcome).length), isPrivate && "keep it private"],
+      reason: split
+        ? ["old and new nodes split", quoteOf(split)].filter(Boolean).join("; ")
+        : (quoteOf(entry) ?? (counts ? undefined : evidence)),
+      facts: [rate, otherWays(symptoms.length), isPrivate && "keep it private"],
       place: placeOf(entry),
     };
   });
@@ -60,9 +71,12 @@ export function briefRows(outcome: Outcome): Row[] {
   const entries = entriesOf(outcome);
   const rowsOf = (state: State): Row[] => {
     const all = routesFirst(entries[state]);
-    const texts = all
-      .slice(0, MAX_BRIEF_ROWS)
-      .map(({ name, title, what }) => title ?? (what ? `${name}: ${what}` : name));
+    const texts = all.slice(0, MAX_BRIEF_ROWS).map((entry) => {
+      const { name, title, what, route } = entry;
+      const others = state === "differs" ? symptomsOf(entry, outcome).length : 0;
+      if (others > 0) return `fields of ${others + 1} answers: ${what}, such as in ${route ?? name}`;
+      return title ?? (what ? `${name}: ${what}` : name);
+    });
     const more = all.length > MAX_BRIEF_ROWS ? [`and ${all.length - MAX_BRIEF_ROWS} more`] : [];
     return [...texts, ...more].map((text, i) => [i === 0 ? state : "", text, "one line"]);
   };
@@ -70,15 +84,13 @@ export function briefRows(outcome: Outcome): Row[] {
     const { length } = entries[state];
     return length === 0 ? [] : state === "open lead" ? counted(length, state) : `${length} ${state}`;
   });
+  const accept = acceptPieces(outcome);
   return [
     ...rowsOf("undecided"),
     ...rowsOf("differs"),
     // Add the counts only if the verdict's line was shortened. A full verdict line already has them.
     ["besides", briefReason(outcome) ? tally.join(", ") : null],
-    ...acceptLine(outcome).flatMap((line): Row[] => [
-      ["if intended", line, "whole"],
-      ["", `in ${WHERE_TO_ACCEPT}`],
-    ]),
+    ["if intended", accept.length > 0 ? [...accept, `in ${WHERE_TO_ACCEPT}`] : null],
     unmatchedRow(outcome),
     ["changed code", outcome.changed && changedCodeText(outcome.changed).summary],
   ];
@@ -126,10 +138,11 @@ function routesFirst(entries: readonly Entry[]): Entry[] {
   return [...groups.flatMap((same) => same.slice(0, 1)), ...groups.flatMap((same) => same.slice(1))];
 }
 
-/** Returns the `accept` line for the project file that covers the reported changes, if there are any. */
-function acceptLine(outcome: Outcome): string[] {
-  const names = toAccept(outcome).map((name) => JSON.stringify(name));
-  return names.length > 0 ? [`accept: [${names.join(", ")}]`] : [];
+/** Returns the `accept` setting that covers the reported changes, with one piece for each name. */
+function acceptPieces(outcome: Outcome): string[] {
+  return toAccept(outcome).map(
+    (name, i, { length }) => `${i === 0 ? "accept: [" : ""}${JSON.stringify(name)}${i === length - 1 ? "]" : ","}`,
+  );
 }
 
 /** Returns the names given to `--accept` that match no reported change. They are misspelt, or no longer needed. */
@@ -199,6 +212,7 @@ export function comparisonPage(outcome: Outcome, searched: Searched): string[] {
       `| ${name} | ${before} | ${after} | ${count} | ${result} |`,
   );
   const unused = unmatched(outcome);
+  const accept = acceptPieces(outcome).join(" ");
   const never = neverReached(Object.entries(themes));
   const lacked = Object.entries(outcome.lackedThemes ?? {}).map(([theme, reason]) => `the theme ${theme}: ${reason}`);
   const missing = [
@@ -210,7 +224,7 @@ export function comparisonPage(outcome: Outcome, searched: Searched): string[] {
   return [
     `## ${verdict.toUpperCase()}: ${prose(briefReason(outcome) ?? why)}`,
     ...(entries.new.length > 0 ? [listOf("new", "1.")] : []),
-    ...acceptLine(outcome).map((line) => `If the change is intended, write ${code(line)} in ${WHERE_TO_ACCEPT}.`),
+    ...(accept ? [`If the change is intended, write ${code(accept)} in ${WHERE_TO_ACCEPT}.`] : []),
     ...sectionsOf(["undecided"]),
     "<details><summary>What else was compared</summary>",
     `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +

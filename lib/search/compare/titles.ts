@@ -2,8 +2,10 @@
 
 import type { Disagreement } from "../observed.ts";
 import type { Observation } from "../triage/observations.ts";
+import type { Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
-import type { Way } from "./entry.ts";
+import type { Entry, Way } from "./entry.ts";
+import { buildLogging, stemIn } from "./wording.ts";
 
 /** The reason for an inconclusive run is cut to this length, because it can name many checks. */
 export const REASON_CHARACTERS = 200;
@@ -27,15 +29,23 @@ export function disagreementTitle({ topic, subject, values: [old, mine] }: Disag
   return [route, "gives", field, change].filter(Boolean).join(" ");
 }
 
-/** @param known the description of a known bug, if the observation is one */
-export function observationTitle(
-  { topic, subject, value, failure, lead }: Observation,
-  known?: string,
-): string | undefined {
+/** Returns the subject of a sentence about a log line. */
+export function nodeOf(build: Entry["saidBy"]): string {
+  return build ? `a node of the ${build} build` : "a node";
+}
+
+/**
+ * @param shownBy a run that has shown the observation
+ * @param known the description of a known bug, if the observation is one
+ */
+export function observationTitle(observation: Observation, shownBy?: Trial, known?: string): string | undefined {
+  const { topic, subject, value, failure, lead } = observation;
   if (topic === "operation") return `A node doesn't take the operation ${subject}`;
   if (topic === "status") return `${subject} gives the server error ${value}`;
   if (topic === "answer") return `${subject} gives an empty or cut-off answer`;
-  if (lead?.stem !== undefined) return `A node logs the error "${lead.stem}"`;
+  const stem = stemIn(observation);
+  if (stem !== undefined)
+    return capitalised(`${nodeOf(shownBy && buildLogging(shownBy, stem))} logs the error "${stem}"`);
   const text = known ?? failure?.trace?.title ?? failure?.summary ?? lead?.title ?? lead?.text;
   return text && capitalised(text);
 }

@@ -45,6 +45,12 @@ const known = (stem: string) => `${stem} (known)`;
 const errorsOf = ({ run }: Trial) =>
   (run?.observed?.errors ?? []).map((error) => (error.isKnown ? { ...error, stem: known(error.stem) } : error));
 
+/** Returns the build that has logged an error in a run; undefined if both builds did, or neither. */
+export function buildLogging(trial: Trial, stem: string | undefined): "old" | "new" | undefined {
+  const builds = new Set(errorsOf(trial).flatMap((error) => (error.stem === stem ? error.isNew : [])));
+  return builds.size === 1 ? (builds.has(true) ? "new" : "old") : undefined;
+}
+
 /**
  * Returns the requests that each build answered with an error. Failed checks of a run with both builds are left out,
  * because they don't say which build answered.

@@ -28,14 +28,24 @@ export function bugList(bugs: readonly ListedBug[], screen: Screen): string {
   const paint = paintFor(screen);
   const columns = Math.max(40, screen.columns()) - INDENT;
   const wrapped = (text = "") => (text ? clamp(shortIds(printable(text)), columns, MAX_LINES) : []);
+  const beside = (left: string, right: string, painted = left) => {
+    const gap = columns - widthOf(left) - widthOf(right);
+    return right === "" ? (gap >= 0 ? painted : undefined) : gap >= 2 ? painted + " ".repeat(gap) + right : undefined;
+  };
   const lines = bugs.flatMap(({ title, reason, facts, place = "" }, index) => {
-    const [said, where] = [wrapped(facts.filter(Boolean).join("; ")), printable(place)];
-    const gap = columns - widthOf(said.at(-1) ?? "") - widthOf(where);
-    const isBeside = said.length === 1 && where !== "" && gap >= 2;
-    const below = isBeside ? [`${said[0]}${" ".repeat(gap)}${where}`] : [...said, where].filter(Boolean);
-    return [...wrapped(title).map((part) => paint("bold", part)), ...wrapped(reason), ...below].map(
-      (line, i) => `${(i === 0 ? `${index + 1}  ` : "").padStart(INDENT)}${line}\n`,
-    );
+    const [heading, where] = [wrapped(title), printable(place)];
+    const [last, bold] = [heading.at(-1) ?? "", heading.map((part) => paint("bold", part))];
+    const said = facts.flatMap((fact) => fact || []);
+    // The first facts move up beside the title if that saves a line.
+    const layouts = Array.from({ length: said.length + 1 }, (_, moved) => ({
+      top: moved === 0 ? bold.at(-1) : beside(last, said.slice(0, moved).join("; "), bold.at(-1)),
+      bottom: moved === said.length ? where : beside(said.slice(moved).join("; "), where),
+    }));
+    const { top, bottom } = layouts.find((one) => one.top !== undefined && one.bottom !== undefined) ?? {};
+    const below = bottom === undefined ? [...wrapped(said.join("; ")), where] : [bottom];
+    return [...bold.slice(0, -1), top ?? bold.at(-1), ...wrapped(reason), ...below]
+      .filter(Boolean)
+      .map((line, i) => `${(i === 0 ? `${index + 1}  ` : "").padStart(INDENT)}${line}\n`);
   });
   return lines.join("");
 }

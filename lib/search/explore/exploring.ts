@@ -9,7 +9,7 @@ import { SEARCH_FALSE_ALARM } from "../generate/false-alarms.ts";
 import { families } from "../generate/families.ts";
 import { scenarioOf } from "../runs/measure.ts";
 import { migratedEntries } from "../runs/migration.ts";
-import { Queue, type Turn } from "../runs/queue.ts";
+import { FINISHING, Queue, type Turn } from "../runs/queue.ts";
 import { type EndedRun, Table } from "../runs/table.ts";
 import { TableFile } from "../runs/table-file.ts";
 import { FailureFile, freePath } from "../store/failure-file.ts";
@@ -304,6 +304,8 @@ export class Exploration {
   /** Records a new bug that the rerun of a trial has shown. The rerun doesn't count as a trial. */
   #takeRepeat({ purpose, side, scenario, trial }: EndedRun): void {
     for (const failure of trial.failures) this.wordsFor.set(bugOf(failure), inWords(failure));
+    // Each finding keeps the runs of its own shrinking, whose number depends on the workers.
+    if (side !== "old" && !FINISHING.includes(purpose)) this.findings.addTriggers(trial);
     if (purpose === "confirm") this.#investigate();
     if (purpose === "trial" || side !== "new" || scenario.trial === undefined) return;
     this.coverage.falseAlarm += trial.run?.coverage.falseAlarm ?? 0;

@@ -15,11 +15,13 @@ import { resolvedIfValid } from "../generate/planner.ts";
 import { withPlannedRestart } from "../shrink/planned-restart.ts";
 import { evidenceIn, FailureFile, freePath, isFinished, pageOf } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
+import type { Compared } from "../triage/finding-page.ts";
 import { fileNamesFor, inWords } from "../triage/finding-title.ts";
 import { type Harm, isPrivate, WORST_FIRST } from "../triage/harm.ts";
 import { bugOf, checkOf, keyOf, nameInRuns, panicOf, roleOf, sharedKeyOf } from "../triage/identity.ts";
 import type { LeadResult } from "../triage/lead.ts";
 import { failedToStart } from "../triage/start-failure.ts";
+import type { Trigger } from "../triage/story.ts";
 import { type Bundle, beginsWith, bundlesOf, distanceOf, isEndedBy, isSymptomOf } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import { Company, companionsIn } from "./company.ts";
@@ -54,6 +56,8 @@ export class Findings {
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
   readonly #company = new Company();
+  /** For each bug, the names of the triggers that came before it in all its runs. */
+  readonly #triggers = new Map<string, readonly string[]>();
   /** For each finding, the main finding under which the pages and the index list it. */
   readonly #heads = new Map<string, string>();
   /** For each run, the bug that this run was the first to show. */
@@ -201,6 +205,31 @@ export class Findings {
     this.#showJoins();
   }
 
+  /** Notes what came before the failures of any run, because a title names no trigger that a run did without. */
+  addTriggers({ failures }: Trial): void {
+    for (const failure of failures) {
+      const [bug, own] = [bugOf(failure), failure.trace?.story?.triggers.map(({ name }) => name)];
+      const before = this.#triggers.get(bug);
+      const common = own && (before ?? own).filter((name) => own.includes(name));
+      if (common) this.#triggers.set(bug, common);
+      if (!before || !common || common.length === before.length || !this.has(bug)) continue;
+      this.#writePages([bug]);
+      this.#writeIndex();
+    }
+  }
+
+  #mayNeed({ file }: Group): (trigger: Trigger) => boolean {
+    return ({ name }) => this.#triggers.get(bugOf(file.failure))?.includes(name) !== false;
+  }
+
+  /** Adds the evidence of a comparison to the finding that has this page. */
+  addComparison(page: string, compared: Compared): void {
+    const group = this.#all.find(({ file }) => file.written && file.page === page);
+    if (!group) return;
+    group.compared = compared;
+    this.#writePage(group);
+  }
+
   /** Rewrites the pages of the findings that have gained or lost a merged finding since the last call. */
   #showJoins(): void {
     const changed = new Set<string>();
@@ -345,7 +374,11 @@ export class Findings {
     const { file, document, shrunk } = group;
     const { title, harm } = (file.written ? undefined : memory?.findingIn(relative(saved, file.path))) ?? {};
     if (title !== undefined && harm !== undefined) return { title, harm };
-    const described = file.describe(file.written?.document ?? document, { shrunk, ofJoined });
+    const described = file.describe(file.written?.document ?? document, {
+      shrunk,
+      ofJoined,
+      mayNeed: this.#mayNeed(group),
+    });
     return { title: described.title, harm: described.harm };
   }
 
@@ -372,6 +405,7 @@ export class Findings {
       ...pageFacts(group),
       joined: { ...group.joined, ...Object.fromEntries(sources) },
       ofJoined: failuresOf(others),
+      mayNeed: this.#mayNeed(group),
       linkTo,
     });
     memory?.describeFinding(relative(saved, file.path), {

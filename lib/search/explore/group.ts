@@ -4,6 +4,7 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import { type FixedFault, faultsOf } from "../generate/document.ts";
 import { type FailureFile, isFinished, type PageFacts } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
+import type { Compared } from "../triage/finding-page.ts";
 import { bugOf, keyOf, roleOf, troubleOf } from "../triage/identity.ts";
 import type { Bundle } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
@@ -44,6 +45,7 @@ export interface Group {
   lastRun?: Trial;
   isShrinking?: true;
   shrunk?: Shrunk;
+  compared?: Compared;
   /**
    * The keys of the bugs that the shrunk scenario shows. Absent until shrinking has ended without running out of time.
    */
@@ -133,7 +135,7 @@ export function takeStrangers({ file, shrunk, byError, symptoms, kept, isSimulat
   });
 }
 
-export function pageFacts({ build, symptoms, joined, kept, shrunk }: Group): PageFacts {
+export function pageFacts({ build, symptoms, joined, kept, shrunk, compared }: Group): PageFacts {
   const otherRuns = kept.flatMap(({ run }) => run.folder ?? []);
-  return { build, elsewhere: [...symptoms.keys()].sort(), joined, otherRuns, shrunk };
+  return { build, elsewhere: [...symptoms.keys()].sort(), joined, otherRuns, shrunk, compared };
 }

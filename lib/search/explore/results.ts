@@ -7,7 +7,7 @@ import { isOfWording, untestedWithout } from "../../nodes/logos/log-lines.ts";
 import { chance } from "../../plan/shown.ts";
 import { linesRows } from "../../report/lines-rows.ts";
 import { printable } from "../../report/printable.ts";
-import { paintFor, type Screen } from "../../report/screen.ts";
+import { paintFor, type Screen, widthOf, wrap } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
 import { CASE_KINDS } from "../../workloads/peer/cases.ts";
 import { neverReached, pairsOf } from "../generate/coverage.ts";
@@ -27,8 +27,15 @@ import type { Group } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
 import { verdictOf } from "./verdict.ts";
 
-/** A labelled row of output. A row with empty text is left out, and a row that the user may copy is never shortened. */
-export type Row = readonly [label: string, text: string | null | undefined, length?: "whole" | "one line"];
+/**
+ * A labelled row of output. A row with empty text is left out, and a row that the user may copy is never shortened.
+ * A list of pieces is wrapped only between them.
+ */
+export type Row = readonly [
+  label: string,
+  text: string | readonly string[] | null | undefined,
+  length?: "whole" | "one line",
+];
 
 const LABEL_COLUMNS = 15;
 const MAX_LINES = 3;
@@ -40,10 +47,21 @@ export function rowsText(rows: readonly Row[], screen: Screen): string {
   const lines = rows.flatMap(([label, text, length]) => {
     if (!text) return [];
     const most = length === "one line" ? 1 : MAX_LINES;
-    const parts = length === "whole" ? [printable(text)] : clamp(shortIds(printable(text)), columns, most);
+    const isProse = typeof text === "string" && length !== "whole";
+    const parts = isProse ? clamp(shortIds(printable(text)), columns, most) : packed([text].flat(), columns);
     return parts.map((part, i) => `${(i === 0 ? `  ${label}` : "").padEnd(LABEL_COLUMNS)}${part}\n`);
   });
   return lines.join("");
+}
+
+function packed(pieces: readonly string[], columns: number): string[] {
+  const lines: string[] = [];
+  for (const piece of pieces.map((one) => printable(one))) {
+    const longer = `${lines.at(-1)} ${piece}`;
+    if (lines.length > 0 && widthOf(longer) <= columns) lines[lines.length - 1] = longer;
+    else lines.push(piece);
+  }
+  return lines;
 }
 
 const ENDS = {
@@ -326,7 +344,8 @@ function warningRows(warnings: Counts): Row[] {
 
 export function verdictLine(verdict: Verdict, why: string, screen: Screen): string {
   const paint = paintFor(screen);
-  return `${paint(verdict === "passed" ? "green" : verdict === "failed" ? "red" : "yellow", verdict.toUpperCase())}  ${printable(why)}\n`;
+  const word = paint(verdict === "passed" ? "green" : verdict === "failed" ? "red" : "yellow", verdict.toUpperCase());
+  return `${word}  ${wrap(printable(why), screen.columns(), " ".repeat(verdict.length + 2)).trimStart()}\n`;
 }
 
 function failureText(failure: ExploreResult["failures"][number], screen: Screen): string {

@@ -17,6 +17,8 @@ export interface Measurement {
   readonly signal?: AbortSignal | undefined;
   /** The priority of the measurement's finding. The lowest rank goes first. */
   readonly rank?: number | undefined;
+  /** Set if runs that confirm a bug are to wait for the first round of trials. */
+  readonly mayWait?: boolean | undefined;
   readonly keeps?: Request["keeps"];
   readonly onRefusal?: Request["onRefusal"];
 }
@@ -27,6 +29,7 @@ export interface Measurement {
  */
 export async function measure(queue: Queue, measurement: Measurement): Promise<Tally> {
   const { purpose, scenario, side = "new", symptom, until, signal, keeps, onRefusal = asError } = measurement;
+  const { rank = scenario.isShort ? -1 : 0, mayWait } = measurement;
   const results = () => queue.table.resultsOf(scenario, side);
   const tally = () => tallyOf(results(), symptom);
   const isSame = ({ scenario: other, side: its }: Request) => its === side && "id" in other && other.id === scenario.id;
@@ -42,7 +45,7 @@ export async function measure(queue: Queue, measurement: Measurement): Promise<T
   };
   const own: Promise<void>[] = [];
   while (wants() !== "no") {
-    const turn = await queue.turn(purpose, { signal, wants, rank: measurement.rank ?? (scenario.isShort ? -1 : 0) });
+    const turn = await queue.turn(purpose, { signal, wants, rank, mayWait });
     if (!turn) break;
     const run = make(turn);
     own.push(run);

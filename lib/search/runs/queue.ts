@@ -20,8 +20,8 @@ const ORDER: readonly (readonly (Purpose | "first round" | "further proof" | "ov
   // Reruns that the verdict depends on: they decide whether a bug is new, or whether an anomaly is a bug.
   ["confirm"],
   ["first round"],
-  // Reruns that confirm a bug, but can't change the verdict or have used up their share. They wait for the first
-  // trials.
+  // Reruns that confirm a bug, but can't change the verdict, will probably confirm nothing, or have used up their
+  // share. They wait for the first trials.
   ["further proof"],
   ["difference"],
   FINISHING,
@@ -76,6 +76,7 @@ interface Waiter {
   readonly signal: AbortSignal;
   /** Within a row of the order, the lowest rank goes first, and then the run that has waited longest. */
   readonly rank: number;
+  readonly mayWait: boolean;
   /** Called again whenever a run starts or ends. */
   readonly wants: () => "now" | "later" | "no";
   resolve(turn: Turn | null): void;
@@ -94,7 +95,7 @@ interface Account {
   maxRuns: number;
 }
 
-type TurnOptions = { readonly [Name in "signal" | "wants" | "rank"]?: Waiter[Name] | undefined };
+type TurnOptions = { readonly [Name in "signal" | "wants" | "rank" | "mayWait"]?: Waiter[Name] | undefined };
 
 const ENDED: Trial = { verdict: "interrupted", why: "the search has ended", failures: [] };
 
@@ -168,12 +169,13 @@ export class Queue {
   }
 
   /** Waits for room for a run. It resolves with null if there will be none, or if it isn't wanted any more. */
-  turn(purpose: Purpose, { signal: cancel, wants = () => "now", rank = 0 }: TurnOptions = {}): Promise<Turn | null> {
+  turn(purpose: Purpose, options: TurnOptions = {}): Promise<Turn | null> {
+    const { signal: cancel, wants = () => "now", rank = 0, mayWait = false } = options;
     const signal = cancel ? AbortSignal.any([cancel, this.signalOf(purpose)]) : this.signalOf(purpose);
     const { promise, resolve } = Promise.withResolvers<Turn | null>();
     const schedule = () => this.#schedule();
     cancel?.addEventListener("abort", schedule);
-    this.#waiters.push({ purpose, signal, wants, rank, resolve });
+    this.#waiters.push({ purpose, signal, wants, rank, mayWait, resolve });
     this.#schedule();
     return promise.finally(() => cancel?.removeEventListener("abort", schedule));
   }
@@ -258,13 +260,14 @@ export class Queue {
     const hasRoom = ({ purpose }: Waiter) =>
       (purpose === "real time" ? inRealTime : this.#turns.size - inRealTime) < jobs;
     const ready = this.#waiters.filter((one) => hasRoom(one) && !this.#isOver(one) && one.wants() === "now");
-    const rowOf = ({ purpose }: Waiter) => ORDER.findIndex((row) => row.includes(this.#placeOf(purpose)));
+    const rowOf = ({ purpose, mayWait }: Waiter) =>
+      ORDER.findIndex((row) => row.includes(this.#placeOf(purpose, mayWait)));
     return ready.sort((a, b) => rowOf(a) - rowOf(b) || a.rank - b.rank)[0];
   }
 
-  #placeOf(purpose: Purpose): (typeof ORDER)[number][number] {
+  #placeOf(purpose: Purpose, mayWait = false): (typeof ORDER)[number][number] {
     if (purpose === "trial" && this.#options.isOpening?.()) return "first round";
-    if (purpose === "confirm" && this.#options.mayProofsWait?.()) return "further proof";
+    if (purpose === "confirm" && (mayWait || this.#options.mayProofsWait?.())) return "further proof";
     return purpose === "lead" && this.#trialsSinceLead >= TRIALS_PER_LEAD ? "overdue lead" : purpose;
   }
 

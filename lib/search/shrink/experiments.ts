@@ -77,6 +77,13 @@ export class Experiments {
     });
   }
 
+  /** Returns true if the failure needs every part of the scenario from which a trigger can come. */
+  proves({ of, subject }: Trigger, smallest: WrittenDocument): boolean {
+    const type = of === "traffic" || subject !== undefined ? "traffic" : "fault";
+    const kinds = [...partsOf(smallest).values()].filter(([part]) => part?.type === type);
+    return kinds.length > 0 && this.needs(smallest).filter((need) => need.type === type).length === kinds.length;
+  }
+
   /**
    * For each part of the smallest scenario, counts the runs that lacked only that part, provided that none of them
    * failed.

@@ -29,6 +29,7 @@ import { bugOf, checkOf, type Identified, variantName, variantOf, withFormerName
 import { isUnedited } from "../triage/markdown.ts";
 import type { Move } from "../triage/requests.ts";
 import { stepsInWords } from "../triage/steps-in-words.ts";
+import type { Trigger } from "../triage/story.ts";
 import { bundlesOf } from "../triage/symptoms.ts";
 import type { Rate } from "../trial.ts";
 import { BodyFiles, curlLines, hasOnlyRequests } from "./curl-lines.ts";
@@ -43,9 +44,11 @@ export function isFinished(shrunk: { readonly end: string } | null | undefined):
   return shrunk?.end === "smallest" || shrunk?.end === "small";
 }
 
-export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns"> {
+export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns" | "compared"> {
   /** The failures of the findings that were merged into this one. */
   readonly ofJoined?: readonly Failure[];
+  /** Returns false for a trigger without which another run of the search has shown the bug. */
+  mayNeed?(trigger: Trigger): boolean;
   /** Returns the page of another finding. */
   linkTo?(bug: string): FindingFacts["linked"][number] | undefined;
   readonly shrunk?:
@@ -258,13 +261,18 @@ export class FailureFile {
   }
 
   /** Returns the title and the harm of the finding, based on the experiments so far. */
-  describe(document: WrittenDocument, { shrunk, ofJoined = [] }: Pick<PageFacts, "shrunk" | "ofJoined">) {
+  describe(
+    document: WrittenDocument,
+    { shrunk, ofJoined = [], mayNeed = () => true }: Pick<PageFacts, "shrunk" | "ofJoined" | "mayNeed">,
+  ) {
     const { failure, symptoms } = this.evidence;
-    const needs = this.experiments.needs(this.#written?.smallest ?? document);
-    const isShrunk = isFinished(shrunk) || needs.length > 0;
+    const smallest = this.#written?.smallest ?? document;
+    const needs = this.experiments.needs(smallest);
+    const isNeeded = (trigger: Trigger) => isFinished(shrunk) || this.experiments.proves(trigger, smallest);
+    const triggers = this.experiments.triggers(failure).filter((one) => mayNeed(one) && isNeeded(one));
     return {
       needs,
-      title: this.#session.hide(titleOf(failure, this.experiments.triggers(failure), document, isShrunk)),
+      title: this.#session.hide(titleOf(failure, triggers, document)),
       harm: harmOf([failure, ...symptoms, ...ofJoined], needs, faultsOf(document).length > 0),
     };
   }
@@ -288,6 +296,7 @@ export class FailureFile {
       ...described,
       failure,
       symptoms: [...symptoms, ...ofJoined.filter((one) => !symptoms.map(bugOf).includes(bugOf(one)))],
+      compared: given.compared,
       elsewhere,
       joined,
       linked: otherBugs.flatMap((bug) => given.linkTo?.(bug) ?? []),

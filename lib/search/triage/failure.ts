@@ -13,6 +13,7 @@ import { type ActionClues, cluesOf } from "../generate/actions.ts";
 import {
   bugOf,
   checkOf,
+  formerBugOf,
   type Identified,
   isSameBug,
   type Panic,
@@ -84,11 +85,13 @@ export function published<One extends Failure>(failure: One) {
   const variant = variantOf(failure);
   const names = { bug: bugOf(failure), key: sharedKeyOf(failure), rest, variant: variantName(failure) };
   const parts = {
+    formerBug: formerBugOf(failure),
     location,
     warning: troubleOf(failure)?.warning,
     way: variant?.by === "way" ? variant.way : undefined,
   };
-  return { ...failure, trace: failure.trace && { ...names, role: roleOf(failure), ...parts, ...failure.trace } };
+  const trace = failure.trace && { ...names, role: roleOf(failure), ...parts, ...failure.trace };
+  return { ...failure, formerly: withFormerName(failure)[1]?.finding, trace };
 }
 
 /** Returns true if a failure reproduces the wanted one. The crash, the variant and the typical warning must match. */

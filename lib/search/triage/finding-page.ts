@@ -35,6 +35,14 @@ interface Repeat {
   readonly command: string;
 }
 
+/** The evidence that a comparison of two builds has about a finding. */
+export interface Compared {
+  /** Says how often each build has shown the bug. */
+  readonly rate: string;
+  /** The bug's other symptoms, each as a line of Markdown. */
+  readonly symptoms: readonly { readonly line: string; readonly isPrivate?: boolean | undefined }[];
+}
+
 export interface FindingFacts {
   readonly title: string;
   readonly harm: Harm;
@@ -57,6 +65,7 @@ export interface FindingFacts {
     readonly overSeeds: Rate;
     readonly needs: readonly Need[];
   } | null;
+  readonly compared?: Compared | undefined;
   /** The rerun in real time. Set if the search used the fast clock. Its outcome is known only after shrinking. */
   readonly inRealTime?: Repeat;
   /** Set if the scenario ran with dev proofs. */
@@ -86,7 +95,7 @@ export function findingPage(facts: FindingFacts): string {
     "**Actual:**",
     block(shortIds(actual(failure).join("\n"))),
     [
-      `- Rate: ${rateText(shrunk)}`,
+      ...rateLines(facts),
       ...clockLines(facts),
       ...proofLines(facts),
       ...needLines(shrunk),
@@ -95,6 +104,7 @@ export function findingPage(facts: FindingFacts): string {
     ].join("\n"),
     ...(trace ? [...backtrace(trace), ...timeline(trace, roleOf(failure)), ...logs(trace, roleOf(failure))] : []),
     ...symptoms(facts),
+    ...comparedSymptoms(facts),
     ...linkedFindings(facts),
     ...repeating(facts),
     ...runs(facts),
@@ -124,9 +134,13 @@ function warning({ harm, shrunk }: FindingFacts): string[] {
     : [];
 }
 
-function rateText(shrunk: FindingFacts["shrunk"]): string {
-  if (!shrunk || shrunk.own.runs === 0) return "not measured yet";
-  const { own, overSeeds } = shrunk;
+function rateLines({ shrunk, compared }: FindingFacts): string[] {
+  const own = shrunk && shrunk.own.runs > 0 ? [`- Rate: ${rateText(shrunk)}`] : [];
+  const all = [...own, ...(compared ? [`- Rate in the comparison: ${prose(compared.rate)}`] : [])];
+  return all.length > 0 ? all : ["- Rate: not measured yet"];
+}
+
+function rateText({ own, overSeeds }: NonNullable<FindingFacts["shrunk"]>): string {
   if (own.failed === 0) return `it showed in the run on this page, but in 0 of ${counted(own.runs, "further run")}`;
   const text = ({ failed, runs }: Rate) => `${failed} of ${counted(runs, "run")}`;
   return `fails in ${text(own)} with its seed${overSeeds.runs === 0 ? "" : `, and in ${text(overSeeds)} with other seeds`}`;
@@ -230,6 +244,15 @@ function symptoms(facts: FindingFacts): string[] {
     ...(elsewhere.length > 0 ? [`Only in other runs: ${elsewhere.map(code).join(", ")}.`] : []),
     ...scenarios,
   ];
+}
+
+function comparedSymptoms({ compared, harm }: FindingFacts): string[] {
+  const lines = (compared?.symptoms ?? []).map((one) =>
+    one.isPrivate && !isPrivate(harm)
+      ? "- a symptom that may need a private report, which `--verbose` names"
+      : `- ${one.line}`,
+  );
+  return lines.length > 0 ? ["## The comparison's runs have also shown", lines.join("\n")] : [];
 }
 
 function linkedFindings({ linked }: FindingFacts): string[] {

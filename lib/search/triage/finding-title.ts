@@ -13,17 +13,11 @@ const MAX_KINDS_OF_TRAFFIC = 2;
 
 /**
  * Returns a finding's title, which names its symptom and the events that trigger it.
- * @param triggers the events that preceded the failure in every run that showed it
- * @param isShrunk if false, most triggers may be irrelevant, so only the last one is named
+ * @param triggers the events that runs have shown the failure to need
  */
-export function titleOf(
-  { trace, summary }: Failure,
-  triggers: readonly Trigger[],
-  document: WrittenDocument,
-  isShrunk: boolean,
-): string {
+export function titleOf({ trace, summary }: Failure, triggers: readonly Trigger[], document: WrittenDocument): string {
   const symptom = trace?.title ?? ownFingerprint(summary);
-  const causes = causesAmong(triggers, isShrunk);
+  const causes = causesAmong(triggers);
   if (causes.length === 0 && document.workloads.length === 0) return `In a calm network, ${symptom}`;
   // Omit a trigger whose route or flaw the symptom already names.
   const others = causes.filter(({ name, subject = name }) => !symptom.includes(subject));
@@ -32,10 +26,9 @@ export function titleOf(
   return after(after(others).length > MAX_CHARACTERS ? others.slice(-1) : others);
 }
 
-function causesAmong(triggers: readonly Trigger[], isShrunk: boolean): readonly Trigger[] {
+function causesAmong(triggers: readonly Trigger[]): readonly Trigger[] {
   const { node = [], peer = [], traffic = [] } = Object.groupBy(triggers, ({ of }) => of);
   const sent = traffic.length <= MAX_KINDS_OF_TRAFFIC ? traffic : [];
-  if (!isShrunk) return node.length > 0 ? node.slice(-1) : sent;
   // Don't name another node's absence if its return follows, because both belong to one fault.
   const ofPeers = peer.filter(({ name }, i) => name !== PEER_ABSENCE || i === peer.length - 1);
   return [...sent, ...(node.length > 0 ? node : ofPeers)].slice(-MAX_TRIGGERS);

@@ -51,6 +51,11 @@ const FLAWS_OF_FORM: readonly string[] = [
 const FATAL_REQUEST = ["exit-on-request", "silent-after-request"];
 const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
 
+/** Returns true if a failure is a block with an invalid transaction, which a healthy node refuses. */
+export function isInvalidInclusion(failure: Failure | undefined): boolean {
+  return MONEY.includes(failure?.trace?.rule ?? "");
+}
+
 /**
  * Returns the worst harm among a finding's failures.
  * @param needs the parts that shrinking has shown to be necessary

@@ -219,9 +219,15 @@ export const STORED_MATCHES: readonly ((stored: StoredIdentity, failure: Identif
     !GENERIC_PANIC.test(bug),
 ];
 
+/** Returns the name that earlier versions gave the trouble of one node; undefined for any other failure. */
+export function formerBugOf(failure: Identified): string | undefined {
+  const trouble = troubleOf(failure);
+  return trouble && symptomName(failure, trouble.formerWarning);
+}
+
 /** Earlier versions named a symptom after its check if they found no node at fault, or else after another warning. */
 function wasSymptomNamed(stored: string, failure: Identified): boolean {
-  if ([checkOf(failure), symptomName(failure, troubleOf(failure)?.formerWarning)].includes(stored)) return true;
+  if ([checkOf(failure), formerBugOf(failure)].includes(stored)) return true;
   // Earlier versions named bugs after this warning. They no longer are, because healthy nodes log it too.
   return stored.startsWith(`${symptomKey(failure)} after "failed to fetch tip`);
 }

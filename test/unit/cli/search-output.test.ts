@@ -58,7 +58,7 @@ test("a comparison with five new bugs fits one screen, and begins with the faile
   assert.match(lines[4] ?? "", /^ {2}2 {2}.* transaction 2 /);
   assert.match(
     lines.join("\n"),
-    /besides +20 in both\n +if intended +accept: \["upgrade"\]\n.*\n +not tested +long-chain, blobs\n/,
+    /besides +20 in both\n +if intended +accept: \["upgrade"\] in .*\n +not tested +long-chain, blobs\n/,
   );
 });
 
@@ -110,4 +110,40 @@ test("a comparison says what other words in the log leave untested, even if both
     const text = lines.join(" ").replaceAll(/\s+/g, " ");
     assert.match(text, /not tested, because the log lacks the known words: lost blocks .* and 1 case of the test peer/);
   }
+});
+
+test("a field that the new build adds to several answers is one difference, and --accept still takes each answer's name", () => {
+  const adding = (route: string, what = "adds size"): Entry => ({
+    state: "differs",
+    name: `fields ${route}`,
+    route,
+    what,
+  });
+  const entries = [adding("GET /a"), adding("GET /b"), adding("GET /c"), adding("GET /d", "lacks id")];
+  assert.match(
+    linesOf(outcomeWith(entries)).join("\n"),
+    /2 differences.*differs +fields of 3 answers: adds size, such as in GET \/a\n +fields GET \/d: lacks id\n {2}\S/s,
+  );
+  const accepting = linesOf(outcomeWith(entries, ["fields GET /a"])).join("\n");
+  assert.match(accepting, /1 accepted.*fields of 2 answers: adds size, such as in GET \/b/s);
+  assert.doesNotMatch(accepting, /unmatched/);
+});
+
+test("no line of a result is wider than the screen, and a bug with a short title has two lines", () => {
+  const answers = ["lib-stream height", "channel/{id} transfer_threshold", "blocks/{id} transaction_count"].map(
+    (field): Entry => ({
+      ...finding(1, { name: `value GET /cryptarchia/${field}`, title: "GET /a gives height 0 instead of 1" }),
+      path: "nomos-findings/differences/get-cryptarchia-lib-stream-gives-height.md",
+    }),
+  );
+  const against = "/home/somebody/builds/the-node-before-the-change/target/release/logos-blockchain-node";
+  const failed = linesOf({ ...outcomeWith(answers), against });
+  const doubtful = linesOf({ ...outcomeWith([]), doubts: ["no trial reached this state; ".repeat(5).trim()] });
+  assert.deepEqual(
+    [...failed, ...doubtful].filter(({ length }) => length > 100),
+    [],
+  );
+  assert.match(failed[2] ?? "", /^ {2}1 {2}GET .* of 1 +4 of 4 runs; old build 0 of 4$/);
+  assert.match(failed[4] ?? "", /^ {2}2 /);
+  for (const { name } of answers) assert.ok(failed.some((line) => line.includes(`"${name}"`)));
 });

@@ -28,3 +28,13 @@ export function isBeyondChance(
 ): boolean {
   return hits > 0 && RATES.every((rate) => binomialAtLeast(repeats, rate, hits) * (1 - rate) ** controls < max);
 }
+
+/** Estimates how many further runs of both builds prove a difference. The first run counts towards its rate. */
+export function runsToProve({ repeats, hits, controls }: Counts): number {
+  const rate = (hits + 1) / (repeats + 1);
+  const proves = (runs: number) =>
+    runs >= repeats &&
+    isBeyondChance({ repeats: runs, hits: hits + Math.round(rate * (runs - repeats)), controls: runs });
+  const runs = LOOKS.find(proves) ?? 2 * Math.max(...LOOKS);
+  return runs - repeats + Math.max(0, runs - controls);
+}

@@ -20,6 +20,7 @@ import { hasEndedEarly, type Trial } from "../../trial.ts";
 import { WAYS, type Way } from "../entry.ts";
 import type { Description, Question, Ruling } from "../question.ts";
 import type { Scenarios } from "../scenarios.ts";
+import { refusalIn } from "../split.ts";
 import { BROKEN_WAYS, REASON_CHARACTERS } from "../titles.ts";
 
 const MIXING: readonly Way[] = ["mixed network", "mixed network across epochs"];
@@ -136,7 +137,8 @@ export class Compatibility {
     // message.
     const reasons = scenario ? this.#breaksOf(scenario).flatMap(({ run }) => run?.observed?.said ?? []) : [];
     const [said] = reasons.sort((a, b) => b.length - a.length);
-    return { title: BROKEN_WAYS[way], what: "it doesn't work", evidence, ...(said && { said }), best };
+    const quote = said ? { said } : best && refusalIn(best.first, this.#table.resultsOf(best.scenario, "old"));
+    return { title: BROKEN_WAYS[way], what: "it doesn't work", evidence, ...quote, best };
   }
 
   wayOf({ id }: Pick<Scenario, "id">): Way | undefined {

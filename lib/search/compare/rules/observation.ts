@@ -31,7 +31,7 @@ import { ALONE } from "../scenarios.ts";
 import type { Seen } from "../seen.ts";
 import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
 import { answersAlike } from "../wording.ts";
-import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, USUAL_PROOF_RUNS } from "./chance.ts";
+import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, runsToProve, USUAL_PROOF_RUNS } from "./chance.ts";
 
 /** The evidence for deciding whether an observation is new, besides the runs of the scenarios that showed it. */
 export interface Background {
@@ -259,7 +259,8 @@ export class ObservationQuestion implements Question {
     const others = this.side !== "old" ? sample.filter(({ first }) => first !== this.#cases[0]?.first) : [];
     return others.map(({ scenario, first }) => {
       const answers = table.resultsOf(scenario, "old").map(showing(observation, first));
-      return { mine: shownIn(first).has(observation), old: answers.includes(true) || answers[0] };
+      const isExplained = () => this.side === "mixed" && this.#background.isExplained(scenario, first, observation);
+      return { mine: shownIn(first).has(observation) && !isExplained(), old: answers.includes(true) || answers[0] };
     });
   }
 
@@ -321,7 +322,11 @@ export class ObservationQuestion implements Question {
       const tries = this.#triesFor(one);
       return tries ? { one, tries } : [];
     });
-    const chosen = helped.find(({ one }) => this.#isUrgent(one)) ?? helped[0];
+    const urgent = helped.filter(({ one }) => this.#isUrgent(one));
+    // A short scenario that shows a bug only sometimes can cost more than the trial that showed it.
+    if (urgent[0] && urgent[0].one.hits > 0 && urgent[0].one.hits < urgent[0].one.repeats)
+      urgent.sort((a, b) => a.one.seconds * runsToProve(a.one) - b.one.seconds * runsToProve(b.one));
+    const chosen = urgent[0] ?? helped[0];
     if (!chosen) return undefined;
     const { one, tries } = chosen;
     const { scenario, first, seconds } = one;
@@ -335,6 +340,8 @@ export class ObservationQuestion implements Question {
       ],
       seconds,
       proofRuns: Math.max(USUAL_PROOF_RUNS, tries.own + tries.other),
+      // The table of known bugs describes earlier builds, so the old build nearly always has such a bug too.
+      mayWait: this.observation.topic === "known bug",
     };
     return { ...round, ...(this.#aloneFirst(one) ?? this.#smallerFirst(one)) };
   }
@@ -364,7 +371,9 @@ export class ObservationQuestion implements Question {
     if (this.#isSteadySplit(one) && fewest < SPLIT_RUNS) return { own: SPLIT_RUNS, other: SPLIT_RUNS };
     // A single repeat usually decides the matter, so start with one. Skip this step for a crash or a rule violation,
     // which is more likely to repeat than a delay.
-    const willRepeat = this.side !== "mixed" && observation.failure && roleOf(observation.failure) !== "symptom";
+    // That includes one after an upgrade, which needs no meeting of two builds.
+    const isOfOneBuild = this.side !== "mixed" || one.scenario.trial === undefined;
+    const willRepeat = isOfOneBuild && observation.failure && roleOf(observation.failure) !== "symptom";
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent))) return { own: tries.own + 1, other: 0 };
     // A bug that is only presumed to be old still gets a few repeats, which may disprove that.
     if (!isDecisive && !isPromising(one)) {
@@ -431,7 +440,10 @@ export class ObservationQuestion implements Question {
     const common = {
       observation,
       best: best && { ...best, side },
-      title: isFault(observation) || this.#isNewServerError(best) ? observationTitle(observation, known) : undefined,
+      title:
+        isFault(observation) || this.#isNewServerError(best)
+          ? observationTitle(observation, best?.first, known)
+          : undefined,
       counts: counts && { hits: counts.hits, repeats: counts.repeats, controls: counts.controls },
       route: value === "" ? undefined : routeIn(subject),
     };

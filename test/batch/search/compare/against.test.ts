@@ -10,6 +10,7 @@ import {
   entriesOf,
   joinOutcomes,
   type Outcome,
+  symptomsOf,
   toAccept,
 } from "../../../../lib/search/compare/outcome.ts";
 import { withPages } from "../../../../lib/search/compare/pages.ts";
@@ -181,7 +182,10 @@ test("a chain split between two builds that appears only in trials is reported o
   assert.deepEqual([first.names["new"], first.names["undecided"]], [["mixed network"], undefined]);
   assert.deepEqual(first.outcome.together, ["upgrade", "rollback"]);
   const entry = first.outcome.entries.find(({ state }) => state === "new");
-  assert.match(entry?.evidence ?? "", /^old doesn't accept .* seen as finding compatibility and/);
+  assert.match(entry?.evidence ?? "", /^old doesn't accept .* seen as finding compatibility$/);
+  assert.deepEqual(entry && symptomsOf(entry, first.outcome).map(({ name }) => name), [
+    "finding a node goes astray after a restart",
+  ]);
 
   const options = { ...SECOND_SHARD, trials: 4, accept: toAccept(first.outcome) };
   const { verdict, names, outcome, search } = await comparing(t)(HARMLESS, HEALTHY, options);
@@ -550,7 +554,9 @@ async function pageOf(
   { outcome, search, comparison }: Awaited<ReturnType<ReturnType<typeof comparing>>>,
 ) {
   const write = () =>
-    withPages(outcome, comparison.questions, search.options).entries.find((one) => name.test(one.name));
+    withPages(outcome, comparison.questions, { ...search.options, findings: search.findings }).entries.find((one) =>
+      name.test(one.name),
+    );
   const page = resolve(shared.session.folder, must(write()?.page, "the page"));
   assert.equal(resolve(shared.session.folder, write()?.page ?? ""), page, "the next comparison replaces the page");
   const file = page.replace(/md$/, "ts");

@@ -273,3 +273,31 @@ test("a symptom with a different error becomes a separate finding if its trial l
   findings.add(ran([behind("c")]), 3);
   assert.equal(names().length, 2, "a trial that has the fault may show the same bug");
 });
+
+/** Returns a failure that comes after the pause and the restart of a scenario, whichever of them it has. */
+function lagIn(document: WrittenDocument): Failure {
+  const triggers = faultsOf(document).map(({ kind }) => ({ name: `a ${kind}`, of: "node" }) as const);
+  return failure("lag", { title: "a node lags", story: { triggers, timeline: [], isAfterRestart: false } });
+}
+
+test("a finding's title names a trigger only once shrinking shows that it is needed, and until a run does without it", async (t) => {
+  const { findings, finish, read } = await search(t);
+  const title = () => read("lags.md").split("\n")[0];
+  const first = ran([lagIn(written.document)]);
+  findings.addTriggers(first);
+  findings.add(first, 1);
+  assert.equal(title(), "# A node lags");
+  await finish((document) => (has(document, "pause") ? [lagIn(document)] : []));
+  assert.equal(title(), "# After a pause, a node lags");
+  findings.addTriggers(ran([lagIn(withFaults(written.document, []))]));
+  assert.equal(title(), "# A node lags");
+});
+
+test("a finding's page gives the rate and the symptoms that a comparison has found, but no private ones", async (t) => {
+  const { findings, read } = await search(t);
+  findings.add(ran([lagIn(written.document)]), 1);
+  const symptoms = [{ line: "`lead error`" }, { line: "`secret`", isPrivate: true }];
+  findings.addComparison(must(findings.named("lag")?.file.page, "the page"), { rate: "in 4 of 4 repeats", symptoms });
+  assert.match(read("lags.md"), /Rate in the comparison: in 4 of 4 repeats\n.*\n- `lead error`\n/s);
+  assert.doesNotMatch(read("lags.md"), /not measured|secret/);
+});

@@ -183,7 +183,7 @@ test("failures that begin together after a restart form one finding, and marking
   const first = begin();
   first.add(failing("1", [lead, follower, later]), 1);
   assert.deepEqual([...first.groups.keys()], ["ledger", "growth"]);
-  assert.match(read("ledger.md"), /^# After a restart, ledger is broken\n.*## Other symptoms.*logs: logs is broken/s);
+  assert.match(read("ledger.md"), /^# In a calm network, ledger is broken\n.*## Other symptoms.*logs: logs is broken/s);
 
   const second = begin({ ledger: { ...failing("1", [lead, follower]), expectedFailure: { reason: "tracked" } } });
   const bugsOf = (...failures: Failure[]) =>

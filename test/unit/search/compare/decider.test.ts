@@ -4,10 +4,18 @@ import fc from "fast-check";
 import { WAYS } from "../../../../lib/search/compare/entry.ts";
 import { comparedVerdict, entriesOf, type Outcome, symptomsOf } from "../../../../lib/search/compare/outcome.ts";
 import { disagreementsOf } from "../../../../lib/search/compare/rules/disagreement.ts";
+import { newBugsOf } from "../../../../lib/search/compare/text.ts";
 import { findingOf, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { repeats } from "../../../support/repeats.ts";
-import { compared, isAnswer, NAMES, type Script, type Shown } from "../../../support/scripted-comparison.ts";
+import {
+  compared,
+  isAnswer,
+  NAMES,
+  type Script,
+  type Shown,
+  type Traces,
+} from "../../../support/scripted-comparison.ts";
 
 /** Returns the names of the entries in these states, each followed by those of its symptoms. */
 function listed(outcome: Outcome, ...states: (keyof ReturnType<typeof entriesOf>)[]): string[][] {
@@ -173,4 +181,112 @@ test("chain splits that an old bug explains in four scenarios don't excuse a spl
     return Number(scenario) && side !== "new" ? ["split", "rule"] : [];
   });
   assert.equal(comparedVerdict(outcome).verdict, "failed");
+});
+
+/** The chains part after a minute, when an old node refuses a block. */
+const FORK: Traces = { astray: { atMs: 60_000 }, error: { atMs: 60_100, stem: "the signature is wrong" } };
+
+test("an error that follows a chain split is its evidence, even if another trial has logged that error once", async () => {
+  let others = 0;
+  const script: Script = ({ scenario, side }) => {
+    if (side !== "mixed") return [];
+    return scenario === "2" ? ["split", "astray", "error"] : scenario === "4" && others++ === 0 ? ["error"] : [];
+  };
+  const { outcome } = await compared(script, { traces: FORK });
+  assert.deepEqual(listed(outcome, "new", "undecided"), [["mixed network", NAMES.astray]]);
+  assert.deepEqual(listed(outcome, "open lead"), [[NAMES.error]]);
+
+  others = 1;
+  const { outcome: alone } = await compared(script, { traces: FORK });
+  assert.deepEqual(listed(alone, "new", "undecided"), [["mixed network", NAMES.astray, NAMES.error]]);
+  assert.equal(newBugsOf(alone)[0]?.reason, "a node of the old build logged: the signature is wrong");
+});
+
+test("an error from before a chain split isn't quoted as its reason, and accepting the split doesn't accept it", async () => {
+  const script: Script = ({ scenario, side }) =>
+    scenario === "1" && side === "mixed" ? ["split", "astray", "error"] : [];
+  const traces = { ...FORK, error: { atMs: 10_000, stem: "the peer is odd" } };
+  assert.equal(newBugsOf((await compared(script, { traces })).outcome)[0]?.reason, undefined);
+  const { outcome } = await compared(script, { traces, accept: ["mixed network"] });
+  assert.deepEqual(
+    newBugsOf(outcome).map(({ title }) => title),
+    ['A node of the old build logs the error "the peer is odd"'],
+  );
+});
+
+/** The second trial splits the builds. The new build breaks the rule there, and without a split in `alsoIn`. */
+const splitWithRule =
+  (alsoIn?: string): Script =>
+  ({ scenario, side }) => {
+    if (side === "old" || (scenario !== "2" && scenario !== alsoIn)) return [];
+    return side === "mixed" && scenario === "2" ? ["split", "astray", "rule", "error"] : ["rule"];
+  };
+
+test("a chain split is one entry with the invalid transaction at which the chains part, until that bug is accepted", async () => {
+  const traces = { ...FORK, rule: { rule: "wrong-included", atMs: 60_000, title: "a block is invalid" } };
+  const { outcome, runs } = await compared(splitWithRule("4"), { traces });
+  assert.deepEqual(listed(outcome, "new", "undecided"), [[NAMES.rule, "mixed network", NAMES.astray, NAMES.error]]);
+  const [{ title, reason, facts } = assert.fail()] = newBugsOf(outcome);
+  assert.deepEqual(
+    [title, reason, facts.at(-1)],
+    [
+      "A block is invalid",
+      "old and new nodes split; a node of the old build logged: the signature is wrong",
+      "keep it private",
+    ],
+  );
+  assert.equal(runs.filter(({ scenario, side }) => scenario === "2" && side === "mixed").length, 1);
+
+  const { outcome: accepting } = await compared(splitWithRule("4"), { traces, accept: [NAMES.rule] });
+  assert.deepEqual(listed(accepting, "new", "undecided"), [["mixed network", NAMES.astray, NAMES.error]]);
+  assert.equal(entriesOf(accepting).new[0]?.isPrivate, true, "the split's scenario reveals its cause");
+});
+
+test("a chain split is one entry with any other broken rule only if both always come together, and the rule comes first", async () => {
+  const headsOf = async (atMs: number, alsoIn?: string) => {
+    const { outcome } = await compared(splitWithRule(alsoIn), { traces: { ...FORK, rule: { atMs } } });
+    return listed(outcome, "new", "undecided").map(([head]) => head);
+  };
+  assert.deepEqual(await headsOf(30_000), [NAMES.rule]);
+  assert.deepEqual(await headsOf(30_000, "4"), ["mixed network", NAMES.rule]);
+  assert.deepEqual(await headsOf(90_000), ["mixed network", NAMES.rule]);
+});
+
+test("accepting an upgrade covers only the crashes of nodes that are loading the other build's state", async () => {
+  const script: Script = ({ scenario, side }) =>
+    ["upgrade", "rollback"].includes(scenario) && side === "mixed" ? ["split", "crash"] : [];
+  const newWith = async (atMs: number, restartedAt?: number) => {
+    const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt };
+    const { outcome } = await compared(script, { accept: ["upgrade"], traces: { crash: { atMs, story } } });
+    return listed(outcome, "new", "undecided").flat();
+  };
+  assert.deepEqual(await newWith(50_100, 50_000), []);
+  assert.deepEqual(await newWith(95_000, 50_000), [NAMES.crash]);
+  assert.deepEqual(await newWith(50_100), [NAMES.crash]);
+});
+
+/** Returns how many reruns come before the last trial, if only the first run of the mixed network shows a symptom. */
+async function rerunsInFirstRound(once: Shown): Promise<number> {
+  let count = 0;
+  const script: Script = ({ scenario }) => (scenario === "mixed network" && count++ === 0 ? [once] : []);
+  const { runs, outcome } = await compared(script);
+  assert.deepEqual(listed(outcome, "undecided"), [[NAMES[once]]]);
+  const firstRound = runs.slice(
+    0,
+    runs.findLastIndex(({ purpose }) => purpose === "trial"),
+  );
+  return firstRound.filter(({ scenario }) => scenario === "mixed network").length - 1;
+}
+
+test("the reruns of a bug from the table of known bugs wait for the first round of trials", async () => {
+  assert.equal(await rerunsInFirstRound("known"), 0);
+  assert.ok((await rerunsInFirstRound("rule")) > 0);
+});
+
+test("a bug that every trial shows doesn't hide a delay or an error that only one trial shows", async () => {
+  const { outcome } = await compared(({ scenario, side }) => {
+    if (side === "old") return [];
+    return scenario === "2" ? ["rule", "delay"] : scenario === "4" ? ["rule", "error"] : ["rule"];
+  });
+  assert.deepEqual(listed(outcome, "new").sort(), [[NAMES.delay], [NAMES.rule], [NAMES.error]]);
 });

@@ -549,3 +549,24 @@ test("a logged error that didn't repeat in four scenarios is still tested in a f
   decide((side) => (side === "new" ? lead() : clean()));
   assert.equal(question.state, "new");
 });
+
+test("a comparison returns to the trial that showed a bug if a slightly shorter scenario shows it only sometimes", () => {
+  const nextAfterMisses = (trial: number) => {
+    const { see, run, next } = asking(bug);
+    see(trial);
+    run(1, "old", clean, 5);
+    run(1, "new", bug, 3);
+    run(1, "new", clean, 2);
+    return next();
+  };
+  assert.deepEqual([1.5, 9].map(nextAfterMisses), [1.5, 1]);
+});
+
+test("all reruns of a rule violation after an upgrade are scheduled at once", () => {
+  const { question, run } = asking(bug, { side: "mixed" });
+  run(1, "old", clean);
+  assert.deepEqual(
+    question.rule().next?.wanted.map(({ runs }) => runs),
+    [4, 4],
+  );
+});

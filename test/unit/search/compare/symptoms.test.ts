@@ -15,6 +15,7 @@ const NAMES = {
   slot: "value GET /info slot",
   balance: "value GET /wallet balance",
   "stream rule": "finding chain-rules (final-stream-wrong)",
+  "stream gap": "finding chain-rules (final-stream-gap)",
   "stream line": "value GET /cryptarchia/lib-stream height",
 };
 type Shown = keyof typeof NAMES;
@@ -81,11 +82,22 @@ test("a mismatch in a stream's lines is grouped with the violated rule about tha
 });
 
 test("a delay or a logged error counts as a symptom of a failure until a run shows it without any failure", () => {
-  const runs: Shown[][] = [["rule", "delay", "error"], ["rule"], ["other rule", "error"], ["rule", "error"]];
+  const runs: Shown[][] = [["rule", "delay", "error"], ["rule"], ["other rule", "error"], ["rule", "error"], ...CALM];
   assert.deepEqual(groupsOf(runs), { delay: "rule", error: "rule" });
   assert.deepEqual(groupsOf(runs, [["error"]]), { delay: "rule" });
 });
 
 test("accepting one symptom doesn't accept the others", () => {
   assert.deepEqual(groupsOf([["rule", "tip", "slot"], ...CALM], [], "rule"), { slot: "tip" });
+});
+
+test("all rules about one stream count as rules about its route", () => {
+  const all: Shown[] = ["stream rule", "stream gap"];
+  assert.deepEqual(groupsOf([all, all]), { "stream gap": "stream rule" });
+  assert.deepEqual(groupsOf([["stream gap", "stream line"], ["stream gap"]]), { "stream line": "stream gap" });
+});
+
+test("a rule that most scenarios break explains only the errors that come in half of them", () => {
+  const both: Shown[] = ["rule", "error"];
+  assert.deepEqual(groupsOf([both, both, ["rule", "delay"], ["rule"]]), { error: "rule" });
 });

@@ -442,7 +442,7 @@ test("a request that a panic has cut off is a symptom of that panic, even if ano
 
 test("a single run isn't enough to blame a crash on an unanswered request if transactions were sent too", () => {
   const titles = panicsBesideRequest("no-unexpected-exit", "exit-on-request", 50_200).map((one) =>
-    titleOf(one, new Experiments(one).triggers(one), { ...written.document, workloads: [{}] } as never, false),
+    titleOf(one, new Experiments(one).triggers(one), { ...written.document, workloads: [{}] } as never),
   );
   const title = 'A node panics in channel/config.rs:7:1: "index out of bounds"';
   assert.deepEqual(titles, [title, title]);

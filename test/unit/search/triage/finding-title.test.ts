@@ -113,12 +113,9 @@ function titled(title: string): Failure {
   return { expectation: "x", finding: "", summary: "", ...caused({ bug: "x", title }) };
 }
 
-test("a finding's title names only the last event that triggered it, or the last two once the scenario is shrunk", () => {
+test("a finding's title names the last two of the triggers that it needs", () => {
   const triggers = ["a partition", "a pause", "a restart"].map((name): Trigger => ({ name, of: "node" }));
-  assert.deepEqual(
-    [false, true].map((isShrunk) => titleOf(titled("a node lags"), triggers, written.document, isShrunk)),
-    ["After a restart, a node lags", "After a pause and a restart, a node lags"],
-  );
+  assert.equal(titleOf(titled("a node lags"), triggers, written.document), "After a pause and a restart, a node lags");
 });
 
 test("a finding's title doesn't name its trigger twice", () => {
@@ -127,7 +124,7 @@ test("a finding's title doesn't name its trigger twice", () => {
   const ofPeer: Trigger = { name: "a restart of another node", of: "peer" };
   const [lost] = failuresIn("chain-rules", { violations: [violation("height-fell-over-restart")] });
   const title = (failure: Failure | undefined, ...triggers: Trigger[]) =>
-    failure && titleOf(failure, triggers, written.document, true);
+    failure && titleOf(failure, triggers, written.document);
   assert.deepEqual(
     [
       title(lost, restart),
@@ -153,7 +150,7 @@ test("a finding's title calls a network calm only if the scenario has no faults 
     .withRunDuration("3m");
   const [gap] = failuresIn("liveness", { violations: [{ ...violation("gap-too-long"), lateSinceMs: 1_000 }] });
   assert.deepEqual(
-    [written, cut.build()].map(({ document }) => gap && titleOf(gap, [], document, true)),
+    [written, cut.build()].map(({ document }) => gap && titleOf(gap, [], document)),
     ["In a calm network, no block is made for too long", "No block is made for too long"],
   );
 });
@@ -238,7 +235,6 @@ test("a finding's title keeps only its last trigger if it would be too long", ()
       { expectation: "", finding: "", summary, ...caused({ bug: "", title: summary }) },
       triggers,
       written.document,
-      true,
     ).split(",")[0];
   assert.deepEqual(["it stops", "it stops ".repeat(12)].map(startOf), [
     "After a partition and a restart",

@@ -17,7 +17,7 @@ import type { RunReport } from "../../../../lib/runner/record/run-report.ts";
 import { namedInHeading } from "../../../../lib/search/store/failure-file.ts";
 import { Memory } from "../../../../lib/search/store/memory.ts";
 import { type Remains, traced } from "../../../../lib/search/triage/causes.ts";
-import { type Failure, failuresOf } from "../../../../lib/search/triage/failure.ts";
+import { type Failure, failuresOf, published } from "../../../../lib/search/triage/failure.ts";
 import { bugOf, keyOf, STORED_MATCHES, withFormerName } from "../../../../lib/search/triage/identity.ts";
 import { findingOf, nameOf } from "../../../../lib/search/triage/observations.ts";
 import { startFailure } from "../../../../lib/search/triage/start-failure.ts";
@@ -147,6 +147,11 @@ test("the bug names of rule violations stay the same between releases", () => {
     failuresIn("thresholds", { figures: { "sum(w.lost)": 2 }, limits: { "sum(w.lost) ==": 0 } }),
     failuresIn("", {}, { expectations: [], events: [{ v: 1, seq: 0, t: 0, type: "workload.ended", ...ended }] }),
   ];
+  assert.deepEqual(
+    failures.flat().flatMap((one) => published(one).formerly ?? []),
+    ["wrong-balance", "server-error", "price-fell-to-zero", "max q of w", "", "status N (/ci/s.ts:N)"],
+    "--json has the former kinds of finding",
+  );
   assert.deepEqual(failures.flat().flatMap(namesOf), [
     "ledger (spent-note-listed)",
     "ledger (wrong-balance): too high",
@@ -192,6 +197,7 @@ test("the bug names of symptoms stay the same between releases", () => {
     late({ history: { ...after("down"), nodes } as unknown as Remains["history"] }),
   ];
   const [looping = assert.fail()] = failures[3] ?? [];
+  assert.equal(published(looping).trace?.formerBug, "convergence after a restart", "--json has the former name");
   const isMatched = (bug: string) => STORED_MATCHES.some((matches) => matches({ bug }, looping));
   assert.deepEqual(["convergence after a restart", "convergence after a pause"].map(isMatched), [true, false]);
   assert.deepEqual(failures.flat().flatMap(namesOf), [
