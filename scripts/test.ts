@@ -15,7 +15,7 @@ import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
 import { type Group, type Lane, type Phase, phasesOf, quickPhase } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
 import { isMostlyIdle, workWhileIdle } from "./lib/spare-workers.ts";
-import { FOLDERS, runsPlainly, type TestFile, testFile } from "./lib/test-folders.ts";
+import { type Component, FOLDERS, runsPlainly, type TestFile, testFile } from "./lib/test-folders.ts";
 
 /**
  * The limit on runs that are repeated because of trouble on the machine. More repeats may hide a bug that only looks
@@ -87,9 +87,8 @@ const COMPONENTS = {
     get: "test/needs/glibc/install, which needs Debian and micromamba",
   },
   deno: { there: () => existsSync("node_modules/@deno"), get: "npm ci on Linux x64" },
-} as const;
-type Component = keyof typeof COMPONENTS;
-const TESTS_PACKAGE: readonly (string | null)[] = ["deno", "release"] satisfies Component[];
+} as const satisfies Record<Component, { readonly there: () => boolean; readonly get: string }>;
+const TESTS_PACKAGE: readonly (Component | null)[] = ["deno", "release"];
 
 const { values } = parseArgs({
   options: {

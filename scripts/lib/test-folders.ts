@@ -28,19 +28,30 @@ export const FOLDERS = {
 } as const satisfies Record<string, Plain>;
 export type Folder = keyof typeof FOLDERS;
 
+/** The folders of `test/needs/`. `scripts/test` knows how to detect each of these components. */
+const COMPONENTS = [
+  ...["compose", "k8s", "browser", "site", "etcd", "prometheus", "chroot", "machine"],
+  ...["vitest", "pytest", "release", "pipelines", "llvm", "glibc", "deno"],
+] as const;
+export type Component = (typeof COMPONENTS)[number];
+
 export interface TestFile {
   readonly path: string;
   readonly folder: Folder;
   /** What must be installed for this file, or null. */
-  readonly component: string | null;
+  readonly component: Component | null;
 }
 
 const isFolder = (name: string): name is Folder => Object.hasOwn(FOLDERS, name);
 
 /** Describes a file by its path from the project's root. Throws if no folder says how it runs, so that none is left out. */
 export function testFile(path: string): TestFile {
-  const [, top = "", component = "", inner = ""] = path.split("/");
-  if (top === "needs") return { path, component, folder: isFolder(inner) ? inner : "process" };
+  const [, top = "", needed, inner = ""] = path.split("/");
+  if (top === "needs") {
+    const component = COMPONENTS.find((name) => name === needed);
+    if (component) return { path, component, folder: isFolder(inner) ? inner : "process" };
+    throw new Error(`${path} must be in the folder of one of these components: ${COMPONENTS.join(", ")}`);
+  }
   if (isFolder(top)) return { path, component: null, folder: top };
   throw new Error(`${path} must be in test/needs or in one of these folders: ${Object.keys(FOLDERS).join(", ")}`);
 }

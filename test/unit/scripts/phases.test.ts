@@ -17,3 +17,9 @@ test("the schedule has each test file once, whatever its folder and component", 
 test("a test file outside the known folders is refused, so that it can't be left out unnoticed", () => {
   assert.throws(() => testFile("test/support/a.test.ts"), /must be in test\/needs or in one of these folders: unit, /);
 });
+
+test("a test file of an unknown component is refused, because no run would choose it", () => {
+  for (const path of ["test/needs/podman/a.test.ts", "test/needs/a.test.ts"]) {
+    assert.throws(() => testFile(path), /must be in the folder of one of these components: compose, k8s, /);
+  }
+});
