@@ -56,6 +56,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
     misses: [
       "A hang that is shorter than `maxSilence` passes.",
       "A node that still answers requests but has stopped working also passes this check, and is caught by `keep-up` instead.",
+      "On nodes that you attached to without `--run`, a restart of less than 10 s goes unnoticed.",
     ],
     violations: [{ kinds: ["silence"], meaning: "A running node didn't answer for longer than `maxSilence`." }],
   },
@@ -90,6 +91,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
     misses: [
       "A node that is behind passes as long as it is catching up.",
       "Nodes that a fault affects aren't compared until the time `afterFault` has passed. The result is inconclusive if the run gave up waiting for a node to recover, but can't prove that the node is behind.",
+      "On a network that you attached to, the check doesn't fail if the whole chain stands still, because the block rate is unknown.",
     ],
     violations: [
       { kinds: ["node behind"], meaning: "A node stayed behind the other nodes without catching up." },
