@@ -1,3 +1,13 @@
+/**
+ * Decides whether the nodes agree on the final blocks:
+ *
+ * 1. It compares the final blocks of each group of nodes that were ever connected, height by height.
+ * 2. A conflict fails the check. It is inconclusive instead if the scenario itself kept the sides apart until both were
+ *    final, and no node reverted a block.
+ * 3. Without a conflict, the check can't pass if too few nodes had final blocks, or if a running node was silent at the
+ *    end.
+ */
+
 import { formatDuration } from "../core/duration.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import { largest, smallest } from "../core/statistics/extremes.ts";

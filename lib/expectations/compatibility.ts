@@ -1,3 +1,14 @@
+/**
+ * Decides whether the programs of a run can work together:
+ *
+ * 1. After each change of program, the node must stay up, show its chain, and still have its last final block.
+ * 2. No program may miss more than `maxMissed` consecutive blocks of another program, unless the scenario expects
+ *    forks.
+ * 3. Trouble of the machine makes a failure inconclusive, unless it can't have caused one of the defects, such as an
+ *    exit.
+ * 4. Without a defect, the check is inconclusive until each program has accepted `minAccepted` blocks of the others.
+ */
+
 import * as v from "valibot";
 import { sumBy } from "../core/statistics/sum.ts";
 import type { RunEvent } from "../model/events/events.ts";

@@ -1,3 +1,13 @@
+/**
+ * Decides whether the nodes come back to one chain:
+ *
+ * 1. The check fails if a node that no fault affects is further behind than chance explains.
+ * 2. It fails if the nodes don't share a chain within `withinMs` after a fault has ended. A fault that a later fault
+ *    overtook isn't timed.
+ * 3. It is inconclusive if the scenario has faults but none took effect and ended, or if the run ended before a fault's
+ *    time limit.
+ */
+
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { Behind } from "../model/evidence/folds/climb.ts";

@@ -1,3 +1,11 @@
+/**
+ * Decides whether a run tested enough. The check never fails, and is inconclusive in these cases:
+ *
+ * 1. More than `maxSkippedPercent` of the planned faults were skipped or never started.
+ * 2. No node was up, or no node could reach another, for longer than `maxOutageMs`. Planned outages don't count.
+ * 3. A planned upgrade or rollback is unfinished.
+ */
+
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";

@@ -1,3 +1,13 @@
+/**
+ * Decides whether the blobs reached the chain and can be read back:
+ *
+ * 1. It leaves out the blobs that couldn't be sent during a planned outage of all nodes.
+ * 2. The check fails if too few inscriptions or blobs are in the chain, or if too few blobs could be read back.
+ * 3. It fails if nodes lost, corrupted or didn't return their shares, unless a fault excuses that.
+ * 4. Without a failure, it is inconclusive if nothing was sent, if the run ended before a blob was read, or if the
+ *    traffic fell behind its schedule.
+ */
+
 import * as v from "valibot";
 import { sumBy } from "../core/statistics/sum.ts";
 import { type BlobLife, foldBlobs } from "../model/evidence/folds/blobs.ts";

@@ -1,3 +1,12 @@
+/**
+ * Decides whether each node made its share of the chain's blocks:
+ *
+ * 1. From the stakes and the rule for ties, it calculates the fewest and the most blocks that chance allows each node.
+ * 2. The check fails if a node is outside its range, even when all blocks of unknown leaders count in the node's
+ *    favour.
+ * 3. It is inconclusive if those blocks could put a node outside its range, or if a node's range includes 0.
+ */
+
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { must } from "../core/errors.ts";

@@ -1,3 +1,14 @@
+/**
+ * Decides whether a node leaks memory, disk space, files or threads:
+ *
+ * 1. The blocks of each process that followed `minBlocks` blocks are split into five parts, of which the first is a
+ *    warm-up.
+ * 2. It takes the lowest use in each part, and the gain from each part to the next.
+ * 3. The check fails if the total gain exceeds the slack, and every gain is above the limit or clearly larger than the
+ *    one before. Files and threads have only a fixed limit.
+ * 4. It is inconclusive if no process was measured for long enough.
+ */
+
 import * as v from "valibot";
 import { sum } from "../core/statistics/sum.ts";
 import type { RunEvent } from "../model/events/events.ts";

@@ -1,3 +1,14 @@
+/**
+ * Decides whether every running node follows the chain:
+ *
+ * 1. The check fails if a node stays more than `blocks` behind for longer than `withinMs`, outside the time that faults
+ *    excuse.
+ * 2. It fails if no chain has grown for longer than chance explains. That test needs nodes that the run itself started.
+ * 3. Trouble of the machine makes either failure inconclusive if it explains the delay.
+ * 4. The check is inconclusive if the stage `heal` gave up on the nodes, unless a node has finalised another branch.
+ * 5. Nodes without a chain only have to be ready at the end of the stage `heal`.
+ */
+
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { RunEvent } from "../model/events/events.ts";

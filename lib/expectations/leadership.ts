@@ -1,3 +1,12 @@
+/**
+ * Decides whether every node with stake makes blocks:
+ *
+ * 1. Nothing is judged if the stakes or the leaders of the blocks are unknown.
+ * 2. The check fails if a node has a longer gap between its blocks, or fewer blocks, than chance allows.
+ * 3. It fails if a node made a block and still reported afterwards that it was bootstrapping.
+ * 4. A gap or a shortfall that is only suspicious gives a warning.
+ */
+
 import * as v from "valibot";
 import { sum } from "../core/statistics/sum.ts";
 import type { RunEvent } from "../model/events/events.ts";

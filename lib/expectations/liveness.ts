@@ -1,3 +1,11 @@
+/**
+ * Decides whether the chain grew fast enough:
+ *
+ * 1. For each slot, the stake that was up and connected gives the probability of a block.
+ * 2. The check fails if the chain has fewer blocks, or a longer gap, than these probabilities allow.
+ * 3. It is inconclusive if the run missed the first blocks, or was too short to catch a chain at half speed.
+ */
+
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { RunEvent } from "../model/events/events.ts";

@@ -1,3 +1,13 @@
+/**
+ * Decides whether the nodes' logs show a bug:
+ *
+ * 1. A panic fails the check, unless the scenario allowed that exit or `clean-stop` reports the panic.
+ * 2. An unusual error fails the check if it shows a broken rule, or if the options forbid it. Otherwise it gives a
+ *    warning.
+ * 3. Usual errors are only counted, unless one node logs far more of them than the others.
+ * 4. The check can't pass if a log couldn't be read.
+ */
+
 import * as v from "valibot";
 import { sumBy } from "../core/statistics/sum.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";

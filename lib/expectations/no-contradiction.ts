@@ -1,3 +1,12 @@
+/**
+ * Decides whether a node contradicted itself:
+ *
+ * 1. The check fails if a leader signed two blocks for one slot, unless it reached the slot twice and couldn't remember
+ *    its first block.
+ * 2. It fails if the run recorded a report of a node that the node's own blocks contradict.
+ * 3. It is inconclusive if no node reported its chain.
+ */
+
 import type { HeaderId } from "../model/chain/types.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";
 import type { SeenEvent } from "../model/evidence/folds/chain.ts";

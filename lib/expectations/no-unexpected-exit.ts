@@ -1,3 +1,11 @@
+/**
+ * Decides whether a node ended or hung by itself:
+ *
+ * 1. Any exit of a node or service that the run neither caused nor allowed fails the check.
+ * 2. A silence of more than `maxSilenceMs` without a fault fails it too.
+ * 3. If the only failures are silences, and trouble of the machine explains all of them, the check is inconclusive.
+ */
+
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { EventOf } from "../model/events/events.ts";

@@ -1,3 +1,16 @@
+/**
+ * Decides whether the nodes handled the workload `operations` correctly:
+ *
+ * 1. No block of any branch may have an invalid transaction, and the chain may have only one of two rivals.
+ * 2. The chain must include each valid transaction that a node accepted, and one of each pair of rivals.
+ * 3. A node must not refuse a valid transaction or answer with a server error, unless a fault excuses the answer. It
+ *    must refuse a transaction that is invalid in every state of the ledger.
+ * 4. Funded payments, resent transactions, mempools after a restart and effects in later epochs have rules of their
+ *    own.
+ * 5. Without a failure, the check is inconclusive if a kind of operation stayed untested, if no node answered, or if
+ *    the chain made too few blocks.
+ */
+
 import { getOrMake } from "../core/get-or-make.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { foldChain } from "../model/evidence/folds/chain.ts";

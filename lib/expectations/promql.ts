@@ -1,3 +1,12 @@
+/**
+ * Decides whether the results of Prometheus keep the scenario's limits:
+ *
+ * 1. A rule fails if complete answers show a series beyond its limit for `forMs`.
+ * 2. A rule is inconclusive if only incomplete answers show that, or if the answers were missing or empty for too much
+ *    of the run.
+ * 3. The check's outcome is the worst outcome of its rules.
+ */
+
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { errorText } from "../core/errors.ts";

@@ -1,3 +1,12 @@
+/**
+ * Decides whether every node's blocks reach the other nodes:
+ *
+ * 1. It finds the nodes that lost more blocks than ties, faults and chance explain.
+ * 2. Among the other nodes, it finds the links that deliver no blocks.
+ * 3. Each such node or link fails the check, unless it matches a known bug.
+ * 4. Trouble of the machine makes the failure inconclusive, unless one of the losses is certain despite that trouble.
+ */
+
 import * as v from "valibot";
 import { largest, smallest } from "../core/statistics/extremes.ts";
 import { type Arrival, foldArrivals } from "../model/evidence/folds/arrivals.ts";

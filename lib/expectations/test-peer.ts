@@ -1,3 +1,13 @@
+/**
+ * Decides whether the nodes withstood the test peer:
+ *
+ * 1. The check fails if a node failed a case, or later showed an invalid block or a block that no node made.
+ * 2. It fails if a node no longer takes valid blocks after the cases, or if its memory grew too much.
+ * 3. A skipped rule counts only on a node whose log named the flaw of another case. On other nodes, the case is
+ *    untested.
+ * 4. Without a failure, any untested or unfinished case makes the check inconclusive.
+ */
+
 import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { foldLeaders } from "../model/evidence/folds/leaders.ts";
 import { counted } from "../model/evidence/text.ts";

@@ -1,3 +1,14 @@
+/**
+ * Decides whether the metrics keep the scenario's limits:
+ *
+ * 1. Each limit takes its value from another check's figures, from the samples of custom code, or from each node's
+ *    samples.
+ * 2. A limit fails if its value is beyond it. It is inconclusive if the value is missing, or if a percentile has too
+ *    few samples.
+ * 3. A limit can't pass if its samples stopped early, or if its figure comes from a check that judged nothing.
+ * 4. The check's outcome is the worst outcome of its limits.
+ */
+
 import * as v from "valibot";
 import { formatDuration, parseDuration } from "../core/duration.ts";
 import { aggregate, metricSamples, usageSamples } from "../model/evidence/folds/samples.ts";

@@ -1,3 +1,14 @@
+/**
+ * Decides whether the nodes included the transactions of the traffic:
+ *
+ * 1. It leaves out the transactions that couldn't be sent during a planned outage of all nodes.
+ * 2. The check fails if more transactions were lost, refused or slow than the options allow.
+ * 3. It fails if a node mishandled a transaction that was invalid on purpose, or dropped transactions that it had
+ *    accepted.
+ * 4. Without a failure, it is inconclusive if nothing was sent or accepted, if the traffic fell behind its schedule, or
+ *    if a percentile has too few samples.
+ */
+
 import * as v from "valibot";
 import { foldChain } from "../model/evidence/folds/chain.ts";
 import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";

@@ -1,3 +1,13 @@
+/**
+ * Decides what the search of `findLimit` has shown:
+ *
+ * 1. Each rate that the search tried is judged again from the events. A rate stays undecided if the traffic fell behind
+ *    its schedule.
+ * 2. The rates give an interval for the limit. The check is inconclusive if they contradict each other.
+ * 3. With `atLeast`, the check fails if the interval lies below that rate, and passes if it lies above. Without
+ *    `atLeast`, it passes once the interval is narrow enough.
+ */
+
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";

@@ -1,3 +1,15 @@
+/**
+ * Judges a run from its recorded events, and gives the verdict:
+ *
+ * 1. The nodes are stopped, unless they must stay up, and the checks read the logs.
+ * 2. Each check judges the same events once. A check that throws is inconclusive.
+ * 3. A failure becomes inconclusive if trouble of the machine explains it. A pass becomes inconclusive if the check
+ *    stopped recording its evidence.
+ * 4. If the run ended early, a check that needed the rest of the run isn't judged.
+ * 5. The verdict is the worst outcome of the checks and the workloads. A run in which no check examined anything is
+ *    inconclusive.
+ */
+
 import { copyOf } from "../../core/copy.ts";
 import { errorText, must } from "../../core/errors.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
