@@ -39,7 +39,10 @@ test("each entry of the API reference has its own anchor, and a method without a
 
 test("an option that its guide doesn't mention is listed on the page of the API", () => {
   assert.doesNotMatch(apiPage()[1], /^- `warmUp\?/m);
-  assert.match(apiPage((page) => readPage(page).replaceAll("warmUp", ""))[1], /^- `warmUp\?: Duration`: Time at/m);
+  assert.match(
+    apiPage((page) => readPage(page).replaceAll("warmUp", ""))[1],
+    /^- `warmUp\?: Duration`: The warm-up time/m,
+  );
 });
 
 test("every type and member that the API reference leaves out on purpose exists", () => {
