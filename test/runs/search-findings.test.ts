@@ -56,7 +56,7 @@ test("a search keeps the user's notes in a finding's report, and doesn't merge a
   );
   assert.match(
     readFileSync(join(folder, "disagree-final-block-after-pause.md"), "utf8"),
-    /^# After a pause, nodes disagree about a final block\n.*differs from its peers.* WARN .*bans all its.*export default .*nomos-run run /s,
+    /^# Nodes disagree about a final block\n.*differs from its peers.* WARN .*bans all its.*export default .*nomos-run run /s,
   );
   assert.equal(readFileSync(join(folder, "disagree-final-block.md"), "utf8"), "my notes");
 });
