@@ -288,5 +288,5 @@ test("a bug that every trial shows doesn't hide a delay or an error that only on
     if (side === "old") return [];
     return scenario === "2" ? ["rule", "delay"] : scenario === "4" ? ["rule", "error"] : ["rule"];
   });
-  assert.deepEqual(listed(outcome, "new").sort(), [[NAMES.delay], [NAMES.rule], [NAMES.error]]);
+  assert.deepEqual(listed(outcome, "new").map(String).sort(), [NAMES.delay, NAMES.rule, NAMES.error]);
 });
