@@ -91,7 +91,7 @@ async function makeForThisMachine(folder, { inputs, texts, stamp }) {
     ["declarations.br", types],
     ["manual.br", join(dist, "manual.br")],
     ...clock,
-    ...quicAddon(target, (name) => join(root, "node_modules", name)),
+    ...quicAddon(target, (name) => join(root, "node_modules", name), folder),
   ]);
   const scenario = join(root, "scenarios/smoke.scenario.ts");
   const made = makeExecutable({ folder, target, node: process.execPath, program, scenario, files });

@@ -60,7 +60,7 @@ export async function makeRelease({ root, dist, inputs, stamp, program, types })
         ["declarations.br", types],
         ["manual.br", join(dist, "manual.br")],
         ...clock,
-        ...quicAddon(target, () => quicFolder),
+        ...quicAddon(target, () => quicFolder, folder),
       ]);
       const node = join(nodeFolder, "bin/node");
       const executable = join(made, `${name}-${version}-${target.name}`);

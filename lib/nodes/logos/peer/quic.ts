@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { brotliDecompressSync } from "node:zlib";
 import { hexToBytes } from "../../../core/bytes.ts";
 import { must } from "../../../core/errors.ts";
 import { temporaryFolder } from "../../../host/files/temporary-folder.ts";
@@ -48,7 +49,7 @@ export function loadAddon(folder: string): Addon {
   else {
     using unpacked = temporaryFolder(".quic-", folder);
     const path = join(unpacked.path, "quic.node");
-    writeFileSync(path, found);
+    writeFileSync(path, brotliDecompressSync(found));
     process.dlopen(module, path);
   }
   loaded = module.exports as Addon;
