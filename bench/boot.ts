@@ -185,13 +185,15 @@ function pids(run: Run): number[] {
   return events(run).flatMap((event) => (event.type === "node.started" ? [Number(/\d+/.exec(event.handle)?.[0])] : []));
 }
 
+function dirtyMiBOf(pid: number): number {
+  const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
+  return Number(/Private_Dirty:\s+(\d+)/.exec(rollup)?.[1]) / 1_024;
+}
+
 async function privateDirtyMiB(): Promise<number[]> {
   const run = startRun(5, 60_000);
   await awaitStage(run, "ready", "stage.ended");
-  const sizes = pids(run).map((pid) => {
-    const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
-    return Number(/Private_Dirty:\s+(\d+)/.exec(rollup)?.[1]) / 1_024;
-  });
+  const sizes = pids(run).map(dirtyMiBOf);
   await stop(run);
   rmSync(run.cwd, { recursive: true });
   return sizes;
@@ -206,20 +208,26 @@ function cpuSeconds(list: readonly number[]): number {
 }
 
 /**
- * Returns the share of all cores that the whole run uses during the slots, and how many slots ended with more than one
- * tip.
+ * Returns the share of all cores that the whole run uses during the slots, what one node uses, and how many slots ended
+ * with more than one tip.
  */
-async function steadyLoad(run: Run): Promise<{ cpuShare: number; splitSlots: number; slots: number }> {
+async function steadyLoad(run: Run) {
   await awaitStage(run, "drive", "stage.started");
   const guardian = readFileSync(`/proc/${run.child.pid}/task/${run.child.pid}/children`, "utf8")
     .trim()
     .split(" ")
     .map(Number);
-  const all = [...pids(run), run.child.pid ?? 0, ...guardian];
-  const before = cpuSeconds(all);
+  const nodes = pids(run);
+  const all = [...nodes, run.child.pid ?? 0, ...guardian];
+  const [before, nodesBefore] = [cpuSeconds(all), cpuSeconds(nodes)];
   const started = performance.now();
   await systemClock.sleep(SLOTS * SLOT_MS);
-  const cpuShare = (cpuSeconds(all) - before) / ((performance.now() - started) / 1_000) / CORES;
+  const seconds = (performance.now() - started) / 1_000;
+  const cpuShare = (cpuSeconds(all) - before) / seconds / CORES;
+  const eachNode = {
+    cpuMsPerSecond: (1_000 * (cpuSeconds(nodes) - nodesBefore)) / seconds / nodes.length,
+    privateDirtyMiB: median(nodes.map(dirtyMiBOf)),
+  };
   const recorded = events(run);
   const scheduled = recorded.find((event) => event.type === "chain.scheduled");
   const drive = recorded.find((event) => event.type === "stage.started" && event.stage === "drive");
@@ -231,7 +239,7 @@ async function steadyLoad(run: Run): Promise<{ cpuShare: number; splitSlots: num
     for (const event of recorded) if (event.type === "chain.view" && event.t <= end) tips.set(event.node, event.tip);
     if (new Set(tips.values()).size !== 1) splitSlots += 1;
   }
-  return { cpuShare, splitSlots, slots: SLOTS };
+  return { cpuShare, eachNode, splitSlots, slots: SLOTS };
 }
 
 function stageMs(run: Run, stage: string): number {
