@@ -44,7 +44,7 @@ const registry = {
   deployers: new Map([[deployer.name, deployer]]),
   workloads: new Map(),
   expectations: BUILT_IN_EXPECTATIONS,
-  tasks: new Map(),
+  tasks: () => new Map(),
 };
 const { plan } = resolve(written, { drawnSeed: "bench", deployer: "compose" }, registry);
 

@@ -62,7 +62,7 @@ export function builtIn(nodeBinary?: string, env: Variables = process.env): Part
       deployers,
       workloads: BUILT_IN_WORKLOADS,
       expectations: BUILT_IN_EXPECTATIONS,
-      tasks: BUILT_IN_TASKS,
+      tasks: () => BUILT_IN_TASKS,
       readSnapshot: (path) => readSnapshot(path),
     },
   };

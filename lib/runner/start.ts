@@ -220,7 +220,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
       setup: async (events, signal) => {
         // Imported on demand: most runs have no tasks, and the download and archive code is slow to load.
         const { runSetup } = await import("./setup.ts");
-        const known = new Map([...registry.tasks, ...customs.tasks]);
+        const known = new Map([...registry.tasks(), ...customs.tasks]);
         using watcher = options.onSetup?.();
         await runSetup(setup, { ...parts.place(), known, runId, signal }, events, (text) => watcher?.note(hide(text)));
       },

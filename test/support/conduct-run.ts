@@ -35,7 +35,7 @@ export async function conductRun(written: WrittenPlan, options: ConductOptions):
     deployers: new Map([[deployer.name, deployer]]),
     workloads: BUILT_IN_WORKLOADS,
     expectations: BUILT_IN_EXPECTATIONS,
-    tasks: new Map(),
+    tasks: () => new Map(),
   };
   const resolved = resolve(written, { seed, drawnSeed: "", deployer: deployer.name, profile }, registry);
   const run = beginRun({

@@ -51,7 +51,7 @@ export function registryOf(deployers: readonly Deployer[]): Registry {
     deployers: new Map(deployers.map((deployer) => [deployer.name, deployer])),
     workloads: BUILT_IN_WORKLOADS,
     expectations: BUILT_IN_EXPECTATIONS,
-    tasks: new Map(),
+    tasks: () => new Map(),
     readSnapshot,
   };
 }

@@ -76,7 +76,7 @@ async function installReleases({ setup = [] }: Plan, parts: Parts, { errors }: C
   const { runSetup } = await import("../../runner/setup.ts");
   const runner = {
     ...parts.place(),
-    known: parts.registry.tasks,
+    known: parts.registry.tasks(),
     runId: newRunId(wallNow()),
     signal: new AbortController().signal,
   };

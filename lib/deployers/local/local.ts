@@ -3,7 +3,7 @@ import { type CodedError, must } from "../../core/errors.ts";
 import { sweepProcesses } from "../../host/processes/processes.ts";
 import { isKeeper } from "../../host/processes/run-marks.ts";
 import { type BoundNode, boundNode } from "../../model/backend/binding.ts";
-import { CAPABILITIES, NODE_CONDITIONS } from "../../model/backend/capability.ts";
+import { CAPABILITIES, type Capability, NODE_CONDITIONS } from "../../model/backend/capability.ts";
 import type { DeployContext, Deployer, Deployment, Leftover } from "../../model/backend/deployer.ts";
 import type { Transport } from "../../model/node/node-client.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
@@ -38,9 +38,13 @@ export interface LocalDeployerOptions {
 
 /** Creates the backend that runs nodes as processes of this machine, on its loopback interface. */
 export function createLocalDeployer(options: LocalDeployerOptions): Deployer {
+  let capabilities: readonly Capability[] | undefined;
   return {
     name: "local",
-    capabilities: () => LOCAL_CAPABILITIES.filter((capability) => capability !== "disk.full" || findPrlimit() !== null),
+    capabilities() {
+      capabilities ??= LOCAL_CAPABILITIES.filter((capability) => capability !== "disk.full" || findPrlimit() !== null);
+      return capabilities;
+    },
     needsNodes: NODE_CONDITIONS,
     relayed: RELAYED,
     lacksProc: !IS_LINUX,

@@ -17,7 +17,8 @@ export function plannedSetup({ setup }: WrittenDocument, customs: Customs): Plan
 
 /** Checks the names of tasks that run before deployment, and the options that are given. */
 export function checkSetup({ plan: { setup = [] }, customs, registry }: CheckContext): readonly ValidationError[] {
-  const known = new Map([...registry.tasks, ...customs.tasks]);
+  if (setup.length === 0) return [];
+  const known = new Map([...registry.tasks(), ...customs.tasks]);
   return setup.flatMap(({ task: name, options }, i) => {
     const task = known.get(name);
     if (task) return optionValidationErrors(task, options, `setup.${i}`);

@@ -1,4 +1,3 @@
-import validRange from "semver/ranges/valid.js";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { PROFILES } from "../../model/plan.ts";
 import { BACKEND_NAMES, NODE_KIND_NAMES } from "../../model/traits.ts";
@@ -8,6 +7,7 @@ import { asTag, type LineSpan, MARKS_PATH, NEEDS, type RunCondition, type TestNe
 import { available } from "../../plan/nearest.ts";
 import { isNot, isPlainObject, type Read, readName } from "../../plan/read.ts";
 import { asText, shown } from "../../plan/shown.ts";
+import { isVersionRange } from "../suite/conditions.ts";
 import { nameFor } from "../suite/test.ts";
 import type { Draft } from "./draft.ts";
 import type { Part, Site } from "./part.ts";
@@ -104,7 +104,7 @@ export function addMark(
 }
 
 function readCondition(part: Part, call: string, { nodeKind, version, backend, profile }: RunCondition): RunCondition {
-  if (version !== undefined && (typeof version !== "string" || version.trim() === "" || !validRange(version))) {
+  if (version !== undefined && !isVersionRange(version)) {
     part.take(isNot(`${call} version`, version, "a range of versions", 'Write a range such as "<0.4" or "0.3.x".'));
   }
   return {

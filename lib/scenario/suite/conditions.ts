@@ -1,5 +1,6 @@
 import coerce from "semver/functions/coerce.js";
 import satisfies from "semver/functions/satisfies.js";
+import validRange from "semver/ranges/valid.js";
 import type { Capability } from "../../model/backend/capability.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { supportOf } from "../../plan/checks/capabilities.ts";
@@ -17,6 +18,10 @@ export interface RunFacts {
 
 export function factsOf({ nodeKind, deployer, profile }: Choice, version?: string): RunFacts {
   return { nodeKind: nodeKind.name, backend: deployer.name, profile, version };
+}
+
+export function isVersionRange(value: unknown): boolean {
+  return typeof value === "string" && value.trim() !== "" && validRange(value) !== null;
 }
 
 /** Returns true if a run meets the condition; undefined if that depends on a version that isn't known. */

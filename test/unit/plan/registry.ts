@@ -26,7 +26,7 @@ export const registry: Registry = {
   ]),
   workloads: BUILT_IN_WORKLOADS,
   expectations: BUILT_IN_EXPECTATIONS,
-  tasks: BUILT_IN_TASKS,
+  tasks: () => BUILT_IN_TASKS,
 };
 
 /** The names of the checks that every plan gets, in their order. */

@@ -69,7 +69,7 @@ test("docker-compose can boot a finished run's network from the run's compose fi
     deployers: new Map([["local", createLocalDeployer({ openTransport: () => assert.fail("nothing is deployed") })]]),
     workloads: BUILT_IN_WORKLOADS,
     expectations: BUILT_IN_EXPECTATIONS,
-    tasks: new Map(),
+    tasks: () => new Map(),
   };
   const boots = scenario("boot")
     .topologyWith((topology) => topology.networkStar().validators(2).executors(1))

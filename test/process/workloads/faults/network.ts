@@ -47,7 +47,7 @@ export async function startNetwork(validators: number, late?: string): Promise<F
     deployers: new Map([[deployer.name, deployer]]),
     workloads: BUILT_IN_WORKLOADS,
     expectations: BUILT_IN_EXPECTATIONS,
-    tasks: new Map(),
+    tasks: () => new Map(),
   };
   const { plan } = resolve(written.build(), { drawnSeed: "faults", profile: "fast" }, registry);
   const genesis = genesisOf(builtKind, plan);

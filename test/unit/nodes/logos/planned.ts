@@ -11,7 +11,7 @@ import { registryOf } from "../../../support/simulate.ts";
 const kind = createLogosKind({});
 const options = { env: {}, openTransport: () => assert.fail("nothing is started") };
 const builtIn = registryOf([createLocalDeployer(options), createKubernetesDeployer(options)]);
-const tasks = new Map([[setupNode.name, setupNode]]);
+const tasks = () => new Map([[setupNode.name, setupNode]]);
 const registry = { ...builtIn, tasks, nodeKinds: new Map([...builtIn.nodeKinds, [kind.name, kind]]) };
 
 /** Returns `message | hint` of each warning about a run of real nodes. */

@@ -35,7 +35,7 @@ test("a run is inconclusive if a workload ignores its abort signal", async () =>
       nodeKinds: new Map([[referenceKind.name, referenceKind]]),
       workloads: new Map(),
       expectations: BUILT_IN_EXPECTATIONS,
-      tasks: new Map(),
+      tasks: () => new Map(),
     },
     customs: { workloads: new Map(), expectations: new Map() },
   });
