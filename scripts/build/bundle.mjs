@@ -3,8 +3,9 @@ import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
 import { textOf } from "./files.mjs";
 import { assetFiles } from "./inputs.mjs";
-import { lazyParts } from "./lazy-parts.mjs";
+import { lazyParts, UNPLANNED, unusedImports } from "./lazy-parts.mjs";
 import { loadOf, partsOf } from "./loads.mjs";
+import { LAZY } from "./parts.mjs";
 import { leftOut, onlyMembers, wholeParts } from "./plugins.mjs";
 import { pageScript } from "./report-page.mjs";
 
@@ -26,10 +27,11 @@ const COMMAND_LINE = "lib/cli/main.ts";
 const PLAN = "lib/cli/commands/plan.ts";
 
 /**
- * Two bundles that combine about eighty smaller ones: those needed to start the command line, and those that planning
- * needs in addition, as every run does. Modules in one bundle use each other's exports directly, which is faster.
+ * Three bundles that combine hundreds of smaller ones: those needed to start the command line, those that planning needs
+ * in addition, and those that planning imports but only a run uses. Modules in one bundle use each other's exports
+ * directly, which is faster.
  */
-const TOGETHER = { "start.js": COMMAND_LINE, "plan.js": PLAN };
+const TOGETHER = { "start.js": COMMAND_LINE, "plan.js": PLAN, "run.js": `${UNPLANNED}:${UNPLANNED}` };
 
 /**
  * Packages, by part, that the command line imports statically but loads only on first use. They take long to load and
@@ -53,7 +55,6 @@ const ZX = '{ ...require("zx/core"), get whole() { return require("zx"); } }';
 const LAZY_MODULES = {
   "event-reader": "lib/model/evidence/stream/event-reader.ts",
   blake2b: "lib/model/chain/blake2b.ts",
-  blob: "lib/model/chain/blob.ts",
   "derived-wallets": "lib/model/chain/derived-wallets.ts",
   genesis: "lib/model/chain/genesis.ts",
   keys: "lib/model/chain/keys.ts",
@@ -173,11 +174,13 @@ const PART_URL = "__nomos_run_url";
 export async function bundle({ root, stamp }) {
   const define = stampDefines(stamp);
   const common = { ...COMMON, absWorkingDir: root, define };
-  const lazy = lazyParts({ root, packages: LAZY_PACKAGES, modules: LAZY_MODULES, builtins: LAZY_BUILTINS });
+  const apart = Object.values(LAZY_MODULES);
+  const unused = await unusedImports({ root, commandLine: COMMAND_LINE, plan: PLAN, apart });
+  const lazy = lazyParts({ root, packages: LAZY_PACKAGES, modules: LAZY_MODULES, builtins: LAZY_BUILTINS, unused });
   const built = new Map();
   const split = await build({
     ...common,
-    entryPoints: { cli: "cli.ts", ...LAZY_MODULES },
+    entryPoints: { cli: "cli.ts", [UNPLANNED]: UNPLANNED, ...LAZY_MODULES },
     splitting: true,
     outdir: "/parts",
     chunkNames: "[name]-[hash]",
@@ -187,8 +190,11 @@ export async function bundle({ root, stamp }) {
   for (const [name, path] of Object.entries(WHOLE)) {
     built.set(name, await build({ ...common, entryPoints: { [name]: path }, outdir: "/parts" }));
   }
+  const imported = new Set(
+    Object.values(split.metafile.inputs).flatMap(({ imports }) => imports.map(({ path }) => path)),
+  );
   for (const [name, specifier] of Object.entries(LAZY_PACKAGES)) {
-    if (!split.metafile.inputs[`lazy:${name}`]) continue;
+    if (!imported.has(`${LAZY}./${name}.js`)) continue;
     // Re-export with `module.exports`. A CommonJS package's exports are unknown until it is loaded, so `export *` would
     // export nothing.
     const exported = name === "zx" ? ZX : `require(${JSON.stringify(specifier)})`;
@@ -234,14 +240,14 @@ async function putTogether(modules, started) {
   /** @type {Record<string, string>} */
   const together = {};
   for (const [whole, start] of Object.entries(TOGETHER)) {
-    const names = started(start).flatMap(([path]) => (modules.has(basename(path)) ? [basename(path)] : []));
+    const outputs = started(start).filter(([path]) => modules.has(basename(path)));
+    const names = outputs.map(([path]) => basename(path));
     const members = new Map(names.map((name) => [`./${name}`, modules.get(name) ?? ""]));
-    const lines = names.map((name) => `export * as ${JSON.stringify(name)} from "./${name}";`);
     const joined = await build({
       ...MINIFIED,
       bundle: true,
       format: "esm",
-      stdin: { contents: lines.join("\n") },
+      stdin: { contents: indexOf(outputs) },
       plugins: [onlyMembers(members)],
       write: false,
     });
@@ -252,6 +258,20 @@ async function putTogether(modules, started) {
     modules.set(whole, textOf(joined));
   }
   return together;
+}
+
+/**
+ * Returns a module whose default export has a function for each output, which returns the output's exports. With
+ * `export * as`, loading the module would define all of these thousand exports, though `plan` reads few.
+ * @param {import("./loads.mjs").Output[]} outputs
+ */
+function indexOf(outputs) {
+  const imports = outputs.map(([path], i) => `import * as part${i} from "./${basename(path)}";`);
+  const entries = outputs.map(([path, { exports }], i) => {
+    const getters = exports.map((name) => `get "${name}"() { return part${i}["${name}"]; }`);
+    return `"${basename(path)}": () => ({ __esModule: true, ${getters.join(", ")} })`;
+  });
+  return `${imports.join("\n")}\nexport default { ${entries.join(",\n")} };`;
 }
 
 /**

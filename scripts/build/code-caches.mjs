@@ -10,6 +10,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { Script } from "node:vm";
+import { linkParts } from "./parts.mjs";
 
 const [program = "", scenario = ""] = process.argv.slice(2);
 /** @type {{entry: string, commandLine: string, together: Record<string, string>, texts: string[]}} */
@@ -23,28 +24,22 @@ const scripts = new Map(
     return [name, { script, part: script.runInThisContext() }];
   }),
 );
-const loaded = new Map();
 
-/**
- * @param {string} name
- * @returns {ReturnType<NodeJS.Require>}
- */
-function load(name) {
-  const whole = together[name];
-  if (whole !== undefined) return load(whole)[name];
-  const known = loaded.get(name);
-  if (known) return known.exports;
-  const module = { exports: {} };
-  loaded.set(name, module);
-  const require = (/** @type {string} */ specifier) =>
-    specifier.startsWith("./") ? load(specifier.slice("./".length)) : builtin(specifier);
-  const compiled = scripts.get(name);
-  if (!compiled) throw new Error(`there is no part ${name}`);
-  compiled.part(module.exports, require, module, import.meta.url);
-  return module.exports;
+/** @type {Set<string>} */
+const ran = new Set();
+
+/** @param {string} name */
+function compiled(name) {
+  const found = scripts.get(name);
+  if (!found) throw new Error(`there is no part ${name}`);
+  ran.add(name);
+  return found.part;
 }
+const load = linkParts({ together, compiled, builtin, url: import.meta.url });
 
-for (const name of texts) if (name !== entry) load(name);
 const code = await load(commandLine).main(["plan", scenario, "--seed", "0"]);
 if (code !== 0) throw new Error(`planning ${scenario} ended with ${code}`);
-for (const [name, { script }] of scripts) writeFileSync(`${name}.cache`, script.createCachedData());
+// Loading the other parts runs more functions of these ones, and each would slow the start of `plan`.
+const caches = new Map([...ran].map((name) => [name, scripts.get(name)?.script.createCachedData()]));
+for (const name of texts) if (name !== entry) load(name);
+for (const [name, { script }] of scripts) writeFileSync(`${name}.cache`, caches.get(name) ?? script.createCachedData());

@@ -6,6 +6,7 @@ import { createRequire } from "node:module";
 import { getAsset, getAssetKeys, getRawAsset } from "node:sea";
 import { pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { linkParts } from "./parts.mjs";
 
 /**
  * Returns a function that returns a part's exports. It reads a part only when first asked for it.
@@ -15,10 +16,9 @@ export function loader(together) {
   const builtin = createRequire(process.execPath);
   const url = pathToFileURL(process.execPath).href;
   const caches = new Set(getAssetKeys().filter((key) => key.endsWith(".cache")));
-  const loaded = new Map();
 
   /** @param {string} name */
-  function read(name) {
+  function compiled(name) {
     const cache = `${name}.cache`;
     const script = new Script(getAsset(name, "utf8"), {
       filename: `nomos-run:${name}`,
@@ -28,21 +28,5 @@ export function loader(together) {
     return script.runInThisContext();
   }
 
-  /**
-   * @param {string} name
-   * @returns {ReturnType<NodeJS.Require>}
-   */
-  function load(name) {
-    const whole = together[name];
-    if (whole !== undefined) return load(whole)[name];
-    const known = loaded.get(name);
-    if (known) return known.exports;
-    const module = { exports: {} };
-    loaded.set(name, module);
-    const require = (/** @type {string} */ specifier) =>
-      specifier.startsWith("./") ? load(specifier.slice("./".length)) : builtin(specifier);
-    read(name)(module.exports, require, module, url);
-    return module.exports;
-  }
-  return load;
+  return linkParts({ together, compiled, builtin, url });
 }

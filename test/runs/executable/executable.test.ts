@@ -59,12 +59,43 @@ test("plan loads only the packages that it uses", () => {
     "fastest-levenshtein",
     "nomos-run",
     "pure-rand",
-    // The builder checks the ranges of versions in `skip`, `fail` and `needs`.
-    "semver",
-    // A plan asks the simulation for its capabilities, and the simulation's clock has a queue of timers.
-    "tinyqueue",
     "valibot",
   ]);
+});
+
+test("plan loads less than 1 MB of code, and none that only a run needs", MAIN_PATH, () => {
+  const bytes = record.loads["plan"]?.bytes ?? Number.POSITIVE_INFINITY;
+  assert.ok(bytes < 1_000_000, `plan loads ${bytes} bytes`);
+  for (const example of ["smoke", "chaos"]) {
+    // A debugger is told of all scripts that the process has loaded.
+    const listing = `import { writeSync } from "node:fs";
+import { Session } from "node:inspector";
+export { default } from ${JSON.stringify(join(root, `scenarios/${example}.scenario.ts`))};
+process.on("exit", () => {
+  const session = new Session();
+  session.connect();
+  session.on("Debugger.scriptParsed", ({ params }) => writeSync(2, params.url + "\\n"));
+  session.post("Debugger.enable");
+  session.disconnect();
+});
+`;
+    writeFileSync(join(lab, "listing.scenario.ts"), listing);
+    const { status, stderr } = run(["plan", "listing.scenario.ts"]);
+    assert.equal(status, 0, stderr);
+    assert.deepEqual(
+      stderr.match(/(?<=^nomos-run:)\S+\.js$/gm)?.toSorted(),
+      ["cli.js", "plan.js", "start.js"],
+      example,
+    );
+  }
+});
+
+// Node has another size on other systems, and keeps its symbols without strip(1).
+const hasUsualNode = process.platform === "linux" && process.arch === "x64" && !spawnSync("strip", ["--version"]).error;
+
+test("the executable is smaller than 145 MB", { ...MAIN_PATH, skip: !hasUsualNode }, () => {
+  const { size } = statSync(executable);
+  assert.ok(size < 145e6, `the executable has ${size} bytes`);
 });
 
 test("the executable ignores the user's Node options", () => {
