@@ -3,7 +3,7 @@
  *
  * 1. After each change of program, the node must stay up, show its chain, and still have its last final block.
  * 2. No program may miss more than `maxMissed` consecutive blocks of another program, unless the scenario expects
- *    forks.
+ *    forks. Nor may it get most of that program's blocks with transactions later than that program's own nodes do.
  * 3. Trouble of the machine makes a failure inconclusive, unless it can't have caused one of the defects, such as an
  *    exit.
  * 4. Without a defect, the check is inconclusive until each program has accepted `minAccepted` blocks of the others.
@@ -27,7 +27,7 @@ import { GRACES } from "../model/evidence/graces.ts";
 import { unexplainedMs } from "../model/evidence/judgement/excuses.ts";
 import { complaintIn } from "../model/evidence/log-groups.ts";
 import { lastLines } from "../model/evidence/log-quote.ts";
-import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
+import { atTime, counted, few, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { plainLine } from "../model/logs/log-text.ts";
 import { buildText } from "../model/programs.ts";
@@ -121,7 +121,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const defects = [
     ...changes.flatMap((change) => failedStart(change, window) ?? lostFinalBlock(change, events, blocks, window) ?? []),
-    ...(diverges ? [] : exchanges.flatMap((exchange) => refusal(exchange, maxMissed, events) ?? [])),
+    ...(diverges ? [] : exchanges.flatMap((one) => refusal(one, maxMissed, events) ?? lateness(one) ?? [])),
   ].sort((a, b) => a.t - b.t);
   const result = resultWith({
     figures: {
@@ -204,6 +204,19 @@ function refusal(
   // of each other.
   const span = { from: block.t, to: streak.at(-1)?.block.t ?? block.t };
   return { t: block.t, nodes, text, isCertain: accepted === 0 && unexplainedMs(events, span) > BUSY_MS };
+}
+
+/** A healthy node seldom misses a proposal, but a download can bring an unreadable one in time by chance. */
+const TOO_LATE = { blocks: 4, share: 0.75 };
+
+function lateness({ maker, taker, gossip: { timely, late } }: Exchange): Defect | null {
+  const all = timely + late.length;
+  if (!late[0] || late.length < Math.max(TOO_LATE.blocks, TOO_LATE.share * all)) return null;
+  const { block, leader, nodes } = late[0];
+  const text =
+    `${buildText(taker)} doesn't get the blocks of ${buildText(maker)} by gossip: ${late.length} of ${all} with transactions came late or never; ` +
+    `first ${few(nodes)} lacked block ${block.block.slice(0, 8)} of ${leader} ${atTime(block.t)}`;
+  return { t: block.t, nodes, text };
 }
 
 function acceptedText({ maker, taker, accepted }: Exchange): string {

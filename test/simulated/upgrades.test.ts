@@ -108,6 +108,28 @@ test("a stall of the host machine excuses a node for rejecting blocks after an u
   assert.deepEqual([20_000, 600_000].map(outcomeWith), ["failed", "inconclusive"]);
 });
 
+test("a build that gets another build's blocks with transactions only by a later download is incompatible", async () => {
+  const network = mesh()
+    .program("old")
+    .program("new", { patch: { mempoolCapacity: 100 }, nodes: ["validator-0", "validator-1"] });
+  const written = network.wallets(20).transactionsWith((t) => t.rate(1));
+  const run = await simulate(written.withRunDuration("60s").build(), { seed: "gossip" });
+  const seen = run.events.filter((event) => event.type === "block.seen");
+  const filled = new Set(seen.filter(({ txs }) => txs.length > 0).map(({ block }) => block));
+  const judgedWithLate = (...nodes: string[]) => {
+    const events = run.events.map((event) =>
+      event.type === "chain.view" && nodes.includes(event.node) && filled.has(event.tip)
+        ? { ...event, t: event.t + 5_000 }
+        : event,
+    );
+    return compatibility.judge({ ...evidenceOf(run), events }, { minAccepted: 1, maxMissed: 7, rejoinMs: 3_000 });
+  };
+  assert.equal(judgedWithLate().outcome, "passed");
+  assert.match(judgedWithLate("validator-2").summary, /^old \S+ doesn't get the blocks of new \S+ by gossip: \d+ of /);
+  // Blocks that are slow to verify come late to the nodes of both builds.
+  assert.equal(judgedWithLate("validator-0", "validator-1", "validator-2").outcome, "passed");
+});
+
 test("nodes that discard their state in an upgrade are reported as having lost final blocks", async () => {
   const run = await upgraded({ atOnce: true }, two(), {
     begin: (cluster) => cluster.onEnd(({ node }) => cluster.network.wipe(node)),

@@ -440,9 +440,11 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
   compatibility: {
     catches: [
       "The check finds builds of the node, called *programs*, that can't work together. It fails if a node doesn't come back after an upgrade or rollback, if the node loses final blocks in the change, or if one build doesn't accept the blocks of another.",
+      "It also fails if one build gets most of the other build's blocks with transactions late, as it does when it can't read their proposals and has to download them.",
     ],
     misses: [
       "The check ignores blocks that a node missed because of a fault or a recent start.",
+      "It notices late blocks only before the first fault, and only if two nodes run the build that made them.",
       "Unless `minAccepted` is 0, the result is inconclusive if only one build ran, or if two builds ran side by side too briefly.",
     ],
   },

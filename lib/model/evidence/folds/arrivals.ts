@@ -54,7 +54,7 @@ export function foldArrivals(
 }
 
 /** Returns, for each node, when each block was first in its chain. */
-function firstShown(events: readonly RunEvent[], blocks: ChainEvidence["blocks"], untilSeq: number) {
+export function firstShown(events: readonly RunEvent[], blocks: ChainEvidence["blocks"], untilSeq: number) {
   const shown = new Map<string, Map<HeaderId, number>>();
   for (const event of events) {
     if (event.seq > untilSeq) break;

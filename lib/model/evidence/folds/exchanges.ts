@@ -5,6 +5,7 @@ import type { ProgramBuild, RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
 import { NOTICE_MS } from "../graces.ts";
 import { overlap } from "../span.ts";
+import { firstShown } from "./arrivals.ts";
 import type { ChainEvidence, SeenEvent } from "./chain.ts";
 import { foldLeaders } from "./leaders.ts";
 import { foldUnconnected } from "./peering.ts";
@@ -32,7 +33,15 @@ export interface Exchange {
    * The blocks that the receiving nodes failed to adopt, grouped into consecutive runs. Each adopted block ends a run.
    */
   readonly streaks: readonly (readonly Missed[])[];
+  /**
+   * The maker's blocks with transactions that reached another node of the maker, split by whether a node of `taker` had
+   * them about as soon. A node that can't read a proposal still downloads the block later, so the chains may agree.
+   */
+  readonly gossip: { readonly timely: number; readonly late: readonly Missed[] };
 }
+
+/** Gossip brings a block to all nodes within this time of each other. */
+const TIMELY_MS = 2_000;
 
 /** @param rejoinMs the time that a node needs to hear its peers again, and to be heard, after a start or a fault */
 export function foldExchanges(
@@ -47,6 +56,30 @@ export function foldExchanges(
   // A node may learn of a block only when the next block arrives, so it isn't expected to adopt the blocks made just
   // before it stops.
   const listensUntil = ({ to }: ProgramStart) => Math.min(to, window.closedAt) - NOTICE_MS - 2 * window.slotMs;
+  const shown = firstShown(evidence.events, blocks, window.closedSeq);
+  // Faults and late starts can disturb gossip for long, and other checks judge that.
+  const calmUntil = evidence.events.find(({ type }) => type === "fault.started")?.t ?? Infinity;
+  const firstStarts = starts.filter(({ from }) => from <= window.openedAt);
+
+  const gossipOf = (maker: ProgramBuild, taker: ProgramBuild): Exchange["gossip"] => {
+    const fates = made.flatMap(({ block, t, by, isAhead }) => {
+      if (by.program.name !== maker.name || !isAhead || block.txs.length === 0) return [];
+      const reached = reachedFrom(by.node, t);
+      const listeners = ({ name }: ProgramBuild) =>
+        firstStarts
+          .filter((one) => one.program.name === name && one !== by && reached.has(one.node) && t < listensUntil(one))
+          // A node doesn't listen to gossip during its initial download.
+          .filter(({ views }) => views.some((view) => view.t <= t && view.height > 0))
+          .map(({ node }) => node);
+      const arrival = (nodes: readonly string[]) =>
+        Math.min(...nodes.map((node) => shown.get(node)?.get(block.block) ?? Infinity));
+      const [dueAt, nodes] = [arrival(listeners(maker)) + TIMELY_MS, listeners(taker)];
+      if (nodes.length === 0 || dueAt >= Math.min(calmUntil, window.closedAt)) return [];
+      return { block, leader: by.node, nodes, isLate: arrival(nodes) > dueAt };
+    });
+    const late = fates.filter(({ isLate }) => isLate);
+    return { timely: fates.length - late.length, late };
+  };
 
   return sideBySide(starts).map(([maker, taker]) => {
     const streaks: Missed[][] = [[]];
@@ -61,7 +94,8 @@ export function foldExchanges(
         if (due.length > 0) streaks.at(-1)?.push({ block, leader: by.node, nodes: due.map(({ node }) => node) });
       }
     }
-    return { maker, taker, accepted: streaks.length - 1, streaks: streaks.filter(({ length }) => length > 0) };
+    const missed = streaks.filter(({ length }) => length > 0);
+    return { maker, taker, accepted: streaks.length - 1, streaks: missed, gossip: gossipOf(maker, taker) };
   });
 }
 

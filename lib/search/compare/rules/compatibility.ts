@@ -9,6 +9,7 @@
 
 import { compatibility } from "../../../expectations/compatibility.ts";
 import { faultRecovery } from "../../../expectations/fault-recovery.ts";
+import { leadership } from "../../../expectations/leadership.ts";
 import { wholeWords } from "../../../model/evidence/text.ts";
 import { isExpectationThat } from "../../../model/traits.ts";
 import type { Side } from "../../runs/entries.ts";
@@ -41,14 +42,16 @@ const MAX_RUNS = 4;
 const MAX_CONTROLS = 2;
 const NEEDLESS = { is: "needless" } as const;
 
+/** An upgraded node may keep its process and its chain, but never make another block. These checks notice that. */
+const OF_RECOVERY = [faultRecovery.kind, leadership.kind];
+
 /** Returns the evidence that a run's builds are incompatible, if any. Each build is known to start on its own. */
 function breakIn(trial: Trial): string | undefined {
   const { failures, run, why } = trial;
   const failure =
     failures.find(({ expectation }) => expectation === compatibility.kind) ??
     failures.find(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind })) ??
-    // An upgraded node may keep its process and its chain, but never make another block.
-    failures.find(({ expectation }) => expectation === faultRecovery.kind);
+    failures.find(({ expectation }) => run?.coverage.faults.length !== 0 && OF_RECOVERY.includes(expectation));
   if (failure) return failure.summary;
   return failedToStart(trial) || /^NR-(RUN|NODE|PLAN)-/.test(run?.observed?.error ?? "") ? why : undefined;
 }

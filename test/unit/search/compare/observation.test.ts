@@ -445,12 +445,14 @@ test("builds count as incompatible only if a mixed network fails twice and the o
   assert.equal(breaking("upgrade with Blend"), "working working working working broken 6");
 });
 
-test("an upgrade counts as broken if the nodes keep running and keep their chain, but don't recover", () => {
-  const stalled = () => runWith(["stall"], { sometimes: { compatibility: true } }, "fault-recovery", "symptom");
-  const { summary } = together((way, side) =>
-    side === "mixed" && way === "upgrade with Blend" ? stalled() : joined(),
-  );
-  assert.equal(summary, "working working working working broken 6");
+test("an upgrade counts as broken if the nodes keep running and keep their chain, but make no more blocks", () => {
+  const summaryWith = (failing: Way, check: string, faults: readonly string[]) => {
+    const stalled = () => runWith(["stall"], { faults, sometimes: { compatibility: true } }, check, "symptom");
+    return together((way, side) => (side === "mixed" && way === failing ? stalled() : joined())).summary;
+  };
+  for (const check of ["fault-recovery", "leadership"])
+    assert.equal(summaryWith("upgrade with Blend", check, ["upgrade"]), "working working working working broken 6");
+  assert.equal(summaryWith("mixed network", "leadership", []), "working working working working working 4");
 });
 
 test(
