@@ -122,7 +122,8 @@ test("a build that gets another build's blocks with transactions only by a later
         ? { ...event, t: event.t + 5_000 }
         : event,
     );
-    return compatibility.judge({ ...evidenceOf(run), events }, { minAccepted: 1, maxMissed: 7, rejoinMs: 3_000 });
+    // Real nodes get this long to rejoin after a fault. The start of a run needs no such time.
+    return compatibility.judge({ ...evidenceOf(run), events }, { minAccepted: 1, maxMissed: 7, rejoinMs: 63_000 });
   };
   assert.equal(judgedWithLate().outcome, "passed");
   assert.match(judgedWithLate("validator-2").summary, /^old \S+ doesn't get the blocks of new \S+ by gossip: \d+ of /);

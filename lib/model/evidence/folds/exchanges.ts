@@ -60,11 +60,13 @@ export function foldExchanges(
   // Faults and late starts can disturb gossip for long, and other checks judge that.
   const calmUntil = evidence.events.find(({ type }) => type === "fault.started")?.t ?? Infinity;
   const firstStarts = starts.filter(({ from }) => from <= window.openedAt);
+  const linkedWith = reachOf(evidence, window, 0);
+  const childrenOf = Map.groupBy(blocks.values(), ({ parent }) => parent);
 
   const gossipOf = (maker: ProgramBuild, taker: ProgramBuild): Exchange["gossip"] => {
     const fates = made.flatMap(({ block, t, by, isAhead }) => {
       if (by.program.name !== maker.name || !isAhead || block.txs.length === 0) return [];
-      const reached = reachedFrom(by.node, t);
+      const reached = linkedWith(by.node, t);
       const listeners = ({ name }: ProgramBuild) =>
         firstStarts
           .filter((one) => one.program.name === name && one !== by && reached.has(one.node) && t < listensUntil(one))
@@ -75,7 +77,10 @@ export function foldExchanges(
         Math.min(...nodes.map((node) => shown.get(node)?.get(block.block) ?? Infinity));
       const [dueAt, nodes] = [arrival(listeners(maker)) + TIMELY_MS, listeners(taker)];
       if (nodes.length === 0 || dueAt >= Math.min(calmUntil, window.closedAt)) return [];
-      return { block, leader: by.node, nodes, isLate: arrival(nodes) > dueAt };
+      const isLate = arrival(nodes) > dueAt;
+      // A child makes a node download its parent, so such an arrival doesn't show that gossip works.
+      if (!isLate && childrenOf.get(block.block)?.some((child) => child.t <= arrival(nodes))) return [];
+      return { block, leader: by.node, nodes, isLate };
     });
     const late = fates.filter(({ isLate }) => isLate);
     return { timely: fates.length - late.length, late };
