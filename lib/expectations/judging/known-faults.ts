@@ -65,9 +65,12 @@ export class KnownFaults {
   }
 }
 
+/** The release number that every build from source reports. */
+const FROM_SOURCE = "0.0.0";
+
 interface Build {
   readonly since: number;
-  /** Such as `0.3.5`. Builds from source all report `0.0.0`. */
+  /** Such as `0.3.5`. */
   readonly release: string;
   readonly commit: string | undefined;
   /** The release whose configuration format the build accepts, if the build isn't that release. */
@@ -90,9 +93,14 @@ function buildOf({ version, treatedAs }: EventData<"build.found">, since: number
   return { since, release, commit, treatedAs };
 }
 
-/** Returns true if the table of known bugs lists this fault as confirmed in this version. */
-export function isConfirmedIn({ confirmedIn = [] }: KnownFault, version: string): boolean {
-  return isOneOf(confirmedIn, buildOf({ version }, 0));
+/**
+ * Returns true if the table of known bugs suggests that a build has this bug. The table can't list every commit, so a
+ * build from source is taken to have each bug that it isn't known to have fixed.
+ */
+export function isLikelyIn(fault: KnownFault, found: EventData<"build.found">): boolean {
+  if (!fault.confirmedIn) return false;
+  const build = buildOf(found, 0);
+  return isOneOf(fault.confirmedIn, build) || (build.release === FROM_SOURCE && !isFixed(fault, build));
 }
 
 function isOneOf(builds: readonly string[], { release, commit }: Build): boolean {
@@ -105,7 +113,7 @@ function isOneOf(builds: readonly string[], { release, commit }: Build): boolean
  * configuration format it accepts.
  */
 function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release: named, treatedAs = "" }: Build): boolean {
-  const isFromSource = named === "0.0.0";
+  const isFromSource = named === FROM_SOURCE;
   if (onlyInReleases && isFromSource) return true;
   const release = isFromSource && /^\d+\.\d/.test(treatedAs) ? treatedAs : named;
   if (fixedIn === undefined || release.startsWith(`${fixedIn}-`)) return false;

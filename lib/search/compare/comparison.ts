@@ -108,7 +108,7 @@ export class Comparison {
     for (const side of ALONE) queue.spawn(this.#checkStart(side));
     await queue.finish();
     // Nothing identifies an old build without a version.
-    if (this.identities.old) this.questions.seen.recall(queue.table, this.identities.old.version);
+    if (this.identities.old) this.questions.seen.recall(queue.table, this.identities.old);
     if (this.isSameFile) session.note("both builds are identical, so no upgrade is tested");
     else this.questions.openCompatibility(this.#scenarios, shard.index === 1);
   }

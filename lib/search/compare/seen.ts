@@ -1,6 +1,7 @@
 /** Remembers what each build has shown, and decides which runs of the old build also count for other scenarios. */
 
-import { isConfirmedIn } from "../../expectations/judging/known-faults.ts";
+import { isLikelyIn } from "../../expectations/judging/known-faults.ts";
+import type { EventData } from "../../model/events/events.ts";
 import type { KnownFault } from "../../model/node/known-fault.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
@@ -35,7 +36,7 @@ export class Seen {
   readonly #variables: NonNullable<WrittenDocument["nodeEnv"]>;
   readonly #threadsVariable: string | undefined;
   #recalled: ReadonlySet<string> = new Set();
-  #oldVersion = "";
+  #oldBuild: EventData<"build.found"> = { version: "" };
 
   constructor({ nodeEnv = {} }: WrittenDocument, { knownFaults = [], program }: NodeKind) {
     this.knownFaults = knownFaults;
@@ -44,8 +45,8 @@ export class Seen {
   }
 
   /** Loads what earlier searches have seen on the same old build, with the same variables, settings and clock. */
-  recall({ rows, earlierRows }: Table, oldVersion: string): void {
-    this.#oldVersion = oldVersion;
+  recall({ rows, earlierRows }: Table, oldBuild: EventData<"build.found">): void {
+    this.#oldBuild = oldBuild;
     const own = rows.find(({ side }) => side === "old");
     // Skip runs without a trial number: they may come from a saved file, which has its own variables and settings.
     const earlier = earlierRows.filter(
@@ -80,7 +81,7 @@ export class Seen {
     const { topic, subject } = observation;
     if (!hasManyCauses(observation) && this.#inSaved.has(observation)) return true;
     const known = topic === "known bug" && this.knownFaults.find(({ id }) => id === subject);
-    return !!known && isConfirmedIn(known, this.#oldVersion);
+    return !!known && isLikelyIn(known, this.#oldBuild);
   }
 
   /**

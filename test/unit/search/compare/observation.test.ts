@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { getOrMake } from "../../../../lib/core/get-or-make.ts";
 import { randomStream } from "../../../../lib/core/random.ts";
 import type { NodeKind } from "../../../../lib/model/node/node-kind.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../../../lib/nodes/logos/known-faults.ts";
 import type { WrittenDocument } from "../../../../lib/plan/written.ts";
 import { rankOf } from "../../../../lib/search/compare/decider.ts";
 import { WAYS, type Way } from "../../../../lib/search/compare/entry.ts";
@@ -11,7 +12,7 @@ import { Compatibility } from "../../../../lib/search/compare/rules/compatibilit
 import { ObservationQuestion, observationKey } from "../../../../lib/search/compare/rules/observation.ts";
 import { Seen } from "../../../../lib/search/compare/seen.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
-import type { Scenario } from "../../../../lib/search/runs/table.ts";
+import type { Scenario, Table } from "../../../../lib/search/runs/table.ts";
 import type { Role } from "../../../../lib/search/triage/identity.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
 import { hasManyCauses, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
@@ -200,6 +201,19 @@ test("a run of the old build that had no chance to show a bug is no evidence tha
       decided((side) => (side === "new" ? bug() : blind)),
       { state: "undecided", runs: 3 },
     );
+});
+
+test("a rare known bug is presumed old in any commit of the node, unless the commit is known to have the fix", () => {
+  const isPresumed = (id: string, old: { version: string; treatedAs?: string }) => {
+    const seen = new Seen({} as WrittenDocument, { program: {}, knownFaults: LOGOS_KNOWN_FAULTS } as NodeKind);
+    seen.recall({ rows: [], earlierRows: [] } as unknown as Table, old);
+    return observationsOf(runWith([], { known: [id] })).every((one) => seen.isPresumedOld(one));
+  };
+  assert.ok(isPresumed("withdrawal-lost", { version: "0.0.0+3ae4ba9f4" }));
+  assert.ok(isPresumed("withdrawal-lost", { version: "0.0.0+f36529bdb" }));
+  assert.ok(!isPresumed("withdrawal-lost", { version: "0.2.2+0800c4511" }));
+  assert.ok(!isPresumed("included-but-pending", { version: "0.0.0+f36529bdb", treatedAs: "0.4.0" }));
+  assert.ok(!isPresumed("empty-withdrawal", { version: "0.0.0+f36529bdb" }));
 });
 
 test(
