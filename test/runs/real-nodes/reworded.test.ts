@@ -39,6 +39,29 @@ test("a comparison with the unchanged build passes for a build that rewords ever
   assert.ok(!entries.some(({ name }) => name.startsWith("finding the answer")), stdout);
 });
 
+const REQUESTS = `import { scenario } from "nomos-run";
+export default scenario("requests")
+  .topologyWith((t) => t.validators(1).activeSlotCoeff(0.5).securityParam(8))
+  .oddRequestsWith((requests) => requests.routes(["POST /mempool/add/tx"]))
+  .withRunDuration("20s")
+  .build();
+`;
+
+test("on 0.4, status 500 for a transaction of another fork is a known bug, whatever its message", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "requests.scenario.ts"), REQUESTS);
+  const node = writeStandIn(join(cwd, "node"), { STAND_IN_PAUSE_FACTOR: "0.05", STAND_IN_VERSION: "0.4.0-rc.2" });
+  const args = ["run", "requests.scenario.ts", "--node-bin", node, "--seed", "1", ...STEADY_CLOCK];
+  const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
+  assert.equal(code, 0, stdout + stderr);
+  const judged = readReport(latestRun(cwd)).expectations.find(({ kind }) => kind === "odd-requests");
+  assert.deepEqual(
+    judged?.known?.map(({ id }) => id),
+    ["refusals-are-500"],
+    stdout,
+  );
+});
+
 const PEER = `import { scenario } from "nomos-run";
 export default scenario("peer")
   .topologyWith((t) => t.validators(2).stake(1, 19_000).activeSlotCoeff(0.6).securityParam(20))

@@ -14,7 +14,8 @@ export function u32(value: number): Buffer {
 
 export function u64(value: number): Buffer {
   const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64LE(BigInt(value));
+  // Parsing JSON rounds the largest u64 up to 2 ** 64.
+  bytes.writeBigUInt64LE(value === 2 ** 64 ? 2n ** 64n - 1n : BigInt(value));
   return bytes;
 }
 

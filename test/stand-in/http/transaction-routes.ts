@@ -1,5 +1,6 @@
 import { refusalOf } from "../chain/admission.ts";
 import { sizeOf } from "../chain/fees.ts";
+import { fork } from "../chain/fork.ts";
 import { KINDS } from "../chain/proofs.ts";
 import { isChanged } from "../command/formats.ts";
 import { isSince, RECORDED, thresholdField } from "../command/version.ts";
@@ -25,6 +26,7 @@ function submit(node: Node, request: Request): string {
   }
   const size = sizeOf(added);
   if (size > BLOCK_BYTES) throw failure(500, `Item is too large: ${size} bytes exceeds maximum ${BLOCK_BYTES} bytes`);
+  if ((added.digest ?? fork.digest) !== fork.digest) throw failure(500, "The transaction belongs to another fork");
   node.submit(added);
   return added.hash;
 }
