@@ -1,4 +1,5 @@
 import { cac } from "cac";
+import { didYouMean } from "../plan/nearest.ts";
 import { wrapped } from "../plan/shown.ts";
 import { COMMON_OPTIONS, type Command, type ListedCommand, type OptionSpec } from "./command.ts";
 import type { Output } from "./output.ts";
@@ -159,4 +160,11 @@ function usageOf({ name, parameters }: Pick<Command, "name" | "parameters">): st
 
 function columnsOf(output: Output): number {
   return Math.min(MOST_COLUMNS, output.columns());
+}
+
+/** Returns the warning for `help WORD` if the word is no command. */
+export function unknownTopicWarning(topic: string, commands: readonly ListedCommand[]): string {
+  const names = commands.map(({ name }) => name);
+  const hint = `${didYouMean(topic, names)}The command docs searches the manual.`;
+  return `warning: there is no command ${JSON.stringify(topic)}. ${hint}\n`;
 }

@@ -105,9 +105,12 @@ async function dispatch(argv: readonly string[], context: CliContext): Promise<n
     return EXIT.passed;
   }
   if (word === "--help" || word === "-h" || word === "help") {
-    const about = await commandNamed(argv[1]);
+    const [, topic] = argv;
+    const about = await commandNamed(topic);
     if (about) (await help()).printCommandHelp(about, context.output);
     else (await help()).printHelp(COMMANDS, context.output);
+    if (!about && topic && !topic.startsWith("-") && topic !== "help")
+      context.errors.write((await help()).unknownTopicWarning(topic, COMMANDS));
     return EXIT.passed;
   }
   if (word === "") {

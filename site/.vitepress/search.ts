@@ -1,14 +1,14 @@
 /** Tunes the offline search for whole questions, such as "How do I run my tests in CI?". */
 
-import { stemmer } from "stemmer";
 import type { DefaultTheme } from "vitepress";
-import { STOP_WORDS, SYNONYMS, WEAK_TERMS } from "../../lib/cli/manual/question-words.ts";
+import { STOP_WORDS, SYNONYMS, stemOf, WEAK_TERMS, weightOfPage } from "../../lib/cli/manual/question-words.ts";
 
-const termsOf = (word: string) => (STOP_WORDS.has(word.toLowerCase()) ? [] : [stemmer(word)]);
+const termsOf = (word: string) => (STOP_WORDS.has(word.toLowerCase()) ? [] : [stemOf(word)]);
 
 const TERMS = {
   ofPage: termsOf,
   ofQuestion: (word: string) => termsOf(word).flatMap((term) => [term, SYNONYMS.get(term) ?? []].flat()),
+  weightOfPage,
   weight(term: string): number {
     if (WEAK_TERMS.has(term)) return 0.25;
     return term.includes("-") ? 3 : 1;
@@ -42,11 +42,7 @@ export const search: DefaultTheme.LocalSearchOptions = {
       // Only the last word can be unfinished.
       prefix: (term, at, terms) => at === terms.length - 1 && !/^\d+$/.test(term),
       fuzzy: (term) => (term.length > 5 ? 1 : false),
-      // A guide answers a question best, and users rarely look for the background or the contributors' pages.
-      boostDocument: (id: string) => {
-        if (/\/(background|contributing|changelog|glossary|migration)\b/i.test(id)) return 0.6;
-        return /\/docs\/[^/]+$/.test(id) ? 1.4 : 1;
-      },
+      boostDocument: (id: string) => searchTerms.weightOfPage(id),
     },
   },
 };

@@ -104,5 +104,9 @@ export const LAYERS: readonly Layer[] = [
     pure: [],
     except: ["compare", "explore", "page", "runs", "store", "workers"],
   },
-  { name: "cli", content: "the commands", packages: ["cac", "consola", "minisearch", "stemmer", "valibot"] },
+  {
+    name: "cli",
+    content: "the commands",
+    packages: ["cac", "consola", "fastest-levenshtein", "minisearch", "stemmer", "valibot"],
+  },
 ];

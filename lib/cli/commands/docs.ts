@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import type { CodedError } from "../../core/errors.ts";
 import { valueError } from "../../core/refusals.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { makeFolder } from "../../host/files/paths.ts";
@@ -13,7 +14,9 @@ import type { CommandDetail } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { successorOf } from "../manual/former-pages.ts";
 import { allEntries, entriesNamed } from "../manual/glossary.ts";
-import { type Hit, searchSections, sectionsOf, sectionText } from "../manual/search.ts";
+import { type Hit, searchSections, sectionsOf, sectionText, withoutComments } from "../manual/search.ts";
+import { corrected } from "../manual/terms.ts";
+import { notesTo } from "../notes.ts";
 
 /** A picture's content is in base64. */
 type File = readonly [path: string, content: string];
@@ -23,6 +26,7 @@ const MAX_HITS = 6;
 /** Prints or exports the manual and the files that it links to, for users who have no checkout. */
 export const docsCommand: CommandDetail = {
   options: [{ flags: "--to <folder>", summary: "Copy the files into this folder", isOwn: true }],
+  takesOthers: true,
   examples: [
     ["docs", "list all pages and examples"],
     ["docs tasks", "print docs/tasks.md"],
@@ -30,38 +34,26 @@ export const docsCommand: CommandDetail = {
     ["docs scenarios --to .", "copy the example scenarios into ./scenarios"],
   ],
   async run(args, context) {
-    const { output } = context;
+    const { output, errors } = context;
     const all = [...builtTexts("manual.br", "the pages of the manual")];
     const written = args.positionals.join(" ").trim();
     const [path = "", anchor] = written.split("#");
-    const name = shortName(path.replace(/\/$/, ""));
-    // Today's pages and folders come before former pages: `scenarios` is both a folder and a former page.
-    const exists = all.some(([own]) => shortName(own) === name || own.startsWith(`${name}/`));
-    const wanted = exists ? name : (successorOf(name) ?? name);
     const to = args.value("to");
-    const named = all.find(([own]) => shortName(own) === wanted);
-    // The listing of a folder also includes the page that has the same name as the folder.
-    const isWanted = (own: string) =>
-      `/${own}`.includes(`/${wanted}/`) || (to === undefined && own.endsWith(`/${wanted}.md`));
-    const files = named ? [named] : all.filter(([own]) => wanted === "" || isWanted(own));
-    if (files.length === 0) {
-      const isQuestion = to === undefined && !/^\S*(\/|\.(md|ts)$)\S*$/.test(written);
-      const hits = isQuestion ? searchSections(all.filter(isPage).flatMap(sectionsIn), written, MAX_HITS) : [];
-      const [entry] = isQuestion ? entriesNamed(written, allEntries()) : [];
-      const found = [
-        ...(entry ? [{ title: entry.name, excerpt: entry.summary, command: `explain ${entry.name}` }] : []),
-        ...hits.map(pointerTo),
-      ];
-      if (found.length > 0) return output.write(pointersText(found, output));
-      const names = all.map(([own]) => shortName(own));
-      const hint = `${didYouMean(wanted, names)}\`nomos-run docs\` lists them all.`;
-      throw valueError(`there is no page or scenario ${JSON.stringify(written)}`, hint);
-    }
-    if (to !== undefined) return await copy(files, to, context);
-    const [file] = named || (files.length === 1 && files[0]?.[0].endsWith(`/${wanted}.md`)) ? files : [];
-    if (!file) return output.write(files.map(([own]) => `${own}\n`).join(""));
-    if (isPicture(file)) throw valueError(`${file[0]} is a picture`, "Copy it with --to FOLDER.");
-    output.write((anchor && isPage(file) && sectionText(sectionsIn(file), anchor)) || file[1]);
+    const { files, file } = lookUp(path, all, to !== undefined);
+    const isPath = /^\S*(\/|\.(md|ts)$)\S*$/.test(written);
+    const isQuestion = to === undefined && !isPath && (files.length === 0 || written === "");
+    // A question may be about a flag of another command. Any other unknown flag is a mistake.
+    const isExplained = (flag: string) => all.some(([, text]) => text.split(/[^\w-]+/).includes(`--${flag}`));
+    const mistake = args.others.find(({ name }) => !(isQuestion && isExplained(name)));
+    if (mistake) throw mistake.unknown([]);
+    const question = [written, ...args.others.map(({ name }) => `--${name}`)].join(" ").trim();
+    if (isQuestion && question !== "") return answer(question, all, context);
+    if (files.length === 0) throw unknownPage(written, all);
+    if (to !== undefined) return await copy(withNeeded(files, all), to, context);
+    if (file) return output.write(textOf(file, anchor, context));
+    output.write(files.map(([own]) => `${own}\n`).join(""));
+    if (written === "")
+      errors.write("Begin with `nomos-run docs tutorial`, or give the command any words to search for.\n");
   },
 };
 
@@ -69,8 +61,65 @@ const isPage = ([path]: File) => path.endsWith(".md");
 const isPicture = ([path]: File) => path.endsWith(".png");
 const sectionsIn = ([path, text]: File) => sectionsOf(path, text);
 
+/** Accepts a path as a link has it, which is relative to some page. */
 function shortName(path: string): string {
-  return path.replace(/^docs\/|\.(md|scenario\.ts)$/g, "");
+  return path.replace(/^(\.\.?\/)+(?=.)/, "").replace(/^docs\/|\.(md|scenario\.ts)$/g, "");
+}
+
+/** Returns the files that a path stands for, and `file` if the path names one file and no folder. */
+function lookUp(path: string, all: readonly File[], isCopy: boolean): { files: readonly File[]; file?: File } {
+  const name = shortName(path.replace(/\/$/, ""));
+  // Today's pages and folders come before former pages: `scenarios` is both a folder and a former page.
+  const exists = all.some(([own]) => shortName(own) === name || own.startsWith(`${name}/`));
+  const wanted = exists ? name : (successorOf(name) ?? name);
+  const named = all.find(([own]) => shortName(own).toLowerCase() === wanted.toLowerCase());
+  if (named) return { files: [named], file: named };
+  // The listing of a folder also includes the page that has the same name as the folder.
+  const hasName = (own: string) => !isCopy && own.endsWith(`/${wanted}.md`);
+  const files = all.filter(([own]) => wanted === "" || `/${own}`.includes(`/${wanted}/`) || hasName(own));
+  const [file] = files;
+  return files.length === 1 && file && hasName(file[0]) ? { files, file } : { files };
+}
+
+function suggestion(written: string, all: readonly File[]): string {
+  const names = all.map(([own]) => shortName(own));
+  return didYouMean(shortName(written.replace(/#.*/, "")), names);
+}
+
+function unknownPage(written: string, all: readonly File[], more = ""): CodedError {
+  const hint = `${suggestion(written, all)}\`nomos-run docs\` lists them all.`;
+  return valueError(`there is no page or scenario ${JSON.stringify(written)}${more}`, hint);
+}
+
+/** Returns a file, or the section with this anchor. An unknown anchor gives the whole page, because headings change. */
+function textOf(file: File, anchor: string | undefined, { errors }: CliContext): string {
+  const [path, text] = file;
+  if (isPicture(file)) throw valueError(`${path} is a picture`, "Copy it with --to FOLDER.");
+  if (!isPage(file)) return text;
+  if (!anchor) return withoutComments(text);
+  const sections = sectionsIn(file);
+  const section = sectionText(sections, anchor);
+  if (section) return section;
+  const anchors = sections.map((one) => one.anchor);
+  const warning = `${path} has no section ${JSON.stringify(anchor)}, so this is the whole page. ${didYouMean(anchor, anchors)}`;
+  notesTo(errors).warn(warning.trimEnd());
+  return withoutComments(text);
+}
+
+/** Prints the sections that answer a question. @throws CodedError NR-CLI-VALUE if there are none */
+function answer(written: string, all: readonly File[], { output, errors }: CliContext): void {
+  const sections = all.filter(isPage).flatMap(sectionsIn);
+  const [entry] = entriesNamed(written, allEntries());
+  const question = entry ? written : corrected(written, sections.flatMap(({ lines }) => lines).join("\n"));
+  const isMisspeltPage = question !== written && !written.includes(" ") && suggestion(written, all) !== "";
+  if (isMisspeltPage) throw unknownPage(written, all);
+  const found = [
+    ...(entry ? [{ title: entry.name, excerpt: entry.summary, command: `explain ${entry.name}` }] : []),
+    ...searchSections(sections, question, MAX_HITS).map(pointerTo),
+  ];
+  if (found.length === 0) throw unknownPage(written, all, ", and a search of the manual found nothing");
+  if (question !== written) notesTo(errors).info(`searching for ${JSON.stringify(question)} instead`);
+  output.write(pointersText(found, output));
 }
 
 /** One result of a search, with the command that prints it. */
@@ -87,9 +136,19 @@ function pointerTo({ page, anchor, level, headings, excerpt }: Hit): Pointer {
 function pointersText(pointers: readonly Pointer[], screen: Screen): string {
   const paint = paintFor(screen);
   const blocks = pointers.map(({ title, excerpt, command }) => {
-    return `${paint("bold", title)}\n  ${fit(excerpt, screen.columns() - 2)}\n  ${paint("dim", `nomos-run ${command}`)}\n`;
+    const quote = excerpt && `  ${fit(excerpt, screen.columns() - 2)}\n`;
+    return `${paint("bold", title)}\n${quote}  ${paint("dim", `nomos-run ${command}`)}\n`;
   });
   return blocks.join("\n");
+}
+
+/** Adds the files that an example names in its code, such as the script of a service. */
+function withNeeded(files: readonly File[], all: readonly File[]): readonly File[] {
+  const named = files
+    .filter(([path]) => /\.(ts|mjs)$/.test(path))
+    .flatMap(([path, text]) => [...text.matchAll(/"([\w./-]+)"/g)].map(([, name = ""]) => join(dirname(path), name)));
+  const more = all.filter((file) => named.includes(file[0]) && !files.includes(file));
+  return more.length === 0 ? files : withNeeded([...files, ...more], all);
 }
 
 async function copy(files: readonly File[], to: string, { folder, output }: CliContext): Promise<void> {

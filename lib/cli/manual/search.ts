@@ -1,8 +1,8 @@
 /** Finds the sections of the manual that answer a question. */
 
-import MiniSearch from "minisearch";
-import { stemmer } from "stemmer";
-import { STOP_WORDS, SYNONYMS, WEAK_TERMS } from "./question-words.ts";
+import MiniSearch, { type SearchResult } from "minisearch";
+import { SYNONYMS, WEAK_TERMS, weightOfPage } from "./question-words.ts";
+import { isName, SHORTEST_INEXACT, termsOf } from "./terms.ts";
 
 export interface Section {
   /** The path of the section's page. */
@@ -16,12 +16,15 @@ export interface Section {
   readonly lines: readonly string[];
 }
 
+/** Leaves out the lines that mark generated text. A browser hides them, but a terminal would show them. */
+export const withoutComments = (text: string) => text.replace(/^<!--.*-->\n/gm, "").trimStart();
+
 /** Splits a page at its headings, and gives them the anchors that GitHub does. */
 export function sectionsOf(page: string, text: string): Section[] {
   const sections: (Section & { lines: string[] })[] = [];
   const uses = new Map<string, number>();
   let isCode = false;
-  for (const line of text.split("\n")) {
+  for (const line of withoutComments(text).split("\n")) {
     if (line.startsWith("```")) isCode = !isCode;
     const [, marks, heading] = (!isCode && /^(#+) (.*)$/.exec(line)) || [];
     if (marks && heading) {
@@ -57,18 +60,17 @@ export function sectionText(sections: readonly Section[], anchor: string): strin
 /** Leaves out the targets of links, whose paths would count as words. */
 const withoutLinks = (text: string) => text.replace(/!?\[([^[\]]*)\]\([^)]*\)/g, "$1");
 
-/** Returns the stems of a text's words. A name such as `withRunDuration` also counts as its parts. */
-function termsOf(text: string): string[] {
-  const words = (text.match(/[\p{L}\p{N}]+/gu) ?? []).flatMap((word) => {
-    const parts = word.split(/(?<=[a-z])(?=[A-Z])/);
-    return parts.length > 1 ? [word, ...parts] : word;
-  });
-  return words.flatMap((word) => (STOP_WORDS.has(word.toLowerCase()) ? [] : stemmer(word)));
+export interface Hit extends Section {
+  /** The line that has most of the question's words; empty if the section is only a heading. */
+  readonly excerpt: string;
 }
 
-export interface Hit extends Section {
-  /** The line that has most of the question's words. */
-  readonly excerpt: string;
+/** A name that is written as in the question counts this many times as much as a word. */
+const NAME_WEIGHT = 3;
+
+function weightOfTerm(term: string): number {
+  if (WEAK_TERMS.has(term)) return 0.25;
+  return isName(term) ? NAME_WEIGHT : 1;
 }
 
 /** Returns the best sections first. */
@@ -78,23 +80,38 @@ export function searchSections(sections: readonly Section[], question: string, m
     tokenize: termsOf,
     processTerm: (term) => term,
   });
-  index.addAll(
-    sections.map(({ headings, lines }, id) => {
-      return { id, title: headings[0], heading: headings.at(-1), text: withoutLinks(lines.join("\n")) };
-    }),
-  );
-  // Rank guides higher, because a guide covers the usual case and links to the details.
-  const boostDocument = (id: number) => (/^docs\/[^/]+$/.test(sections[id]?.page ?? "") ? 1.4 : 1);
+  const documents = sections.map(({ page, headings, lines }, id) => {
+    const text = withoutLinks(lines.join("\n"));
+    // A plain word is a name too where the manual writes it as code, as it does with a command.
+    const isCode = text.includes(`\`${question}\``) || text.includes(`\`${question} `);
+    const weight = weightOfPage(page) * (isCode ? NAME_WEIGHT : 1);
+    return { id, title: headings[0], heading: headings.at(-1), text, weight };
+  });
+  index.addAll(documents);
   const asked = [...new Set(termsOf(question).flatMap((term) => [term, SYNONYMS.get(term) ?? []].flat()))];
-  const boostTerm = (term: string) => (WEAK_TERMS.has(term) ? 0.25 : 1);
-  const matchesIn = (line: string) => asked.filter((term) => termsOf(line).includes(term)).length;
-  return index
-    .search(question, { tokenize: () => asked, boost: { heading: 2 }, boostDocument, boostTerm })
+  const results = index.search(question, {
+    tokenize: () => asked,
+    // People shorten words, as in "config" and "reorg".
+    prefix: (term) => term.length >= SHORTEST_INEXACT && !isName(term),
+    weights: { prefix: 0.8, fuzzy: 0 },
+    boost: { heading: 2 },
+    boostDocument: (id: number) => documents[id]?.weight ?? 1,
+    boostTerm: weightOfTerm,
+  });
+  // If the question is one name, the sections with that name come before those that have only its parts.
+  const isExact = ({ terms }: SearchResult) => Number(isName(question) && terms.includes(question.toLowerCase()));
+  return results
+    .sort((a, b) => isExact(b) - isExact(a))
     .slice(0, most)
-    .flatMap(({ id }) => sections[id] ?? [])
-    .map((section) => {
-      const lines = section.lines.slice(1).map((line) => withoutLinks(line).trim());
-      const [excerpt = ""] = lines.filter(Boolean).sort((a, b) => matchesIn(b) - matchesIn(a));
-      return { ...section, excerpt };
+    .flatMap(({ id, terms }) => {
+      const section = sections[id];
+      return section ? { ...section, excerpt: excerptOf(section, terms) } : [];
     });
+}
+
+function excerptOf({ lines }: Section, terms: readonly string[]): string {
+  const matchesIn = (line: string) => new Set(termsOf(line).filter((term) => terms.includes(term))).size;
+  const texts = lines.slice(1).map((line) => withoutLinks(line).trim());
+  const [best = ""] = texts.filter((line) => /^(?!```).*\w/.test(line)).sort((a, b) => matchesIn(b) - matchesIn(a));
+  return best;
 }

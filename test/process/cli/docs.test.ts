@@ -3,7 +3,7 @@ import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "
 import { dirname, join } from "node:path";
 import test from "node:test";
 import { ask } from "../../support/ask.ts";
-import { scratch } from "../../support/program.ts";
+import { nomosRun, scratch } from "../../support/program.ts";
 
 test("the docs command prints the page that the explain command refers to, given the page's path or its short name", async (t) => {
   const cwd = scratch(t);
@@ -11,7 +11,7 @@ test("the docs command prints the page that the explain command refers to, given
   const [, name = ""] = /`nomos-run docs (\S+)` prints that page/.exec(explained.stdout) ?? [];
   const page = readFileSync(join(import.meta.dirname, `../../../docs/${name}.md`), "utf8");
   for (const written of [name, `docs/${name}.md#top`])
-    assert.equal((await ask(["docs", written], { cwd })).stdout, page);
+    assert.equal((await ask(["docs", written], { cwd })).stdout, page.replace(/^<!--.*\n+/, ""));
   assert.match((await ask(["docs"], { cwd })).stdout, /^docs\/tasks\.md$[^]*^scenarios\/smoke\.scenario\.ts$/m);
 });
 
@@ -60,7 +60,7 @@ test("the docs command searches for words that aren't a page's name, and each hi
 
 test("the docs command accepts every page name of earlier releases, and prints that page or its successor", async (t) => {
   const cwd = scratch(t);
-  const titleOf = async (name: string) => /^(?:<!--.*\n)?# (.*)/.exec((await ask(["docs", name], { cwd })).stdout)?.[1];
+  const titleOf = async (name: string) => /^# (.*)/.exec((await ask(["docs", name], { cwd })).stdout)?.[1];
   for (const path of readFileSync(join(import.meta.dirname, "released-pages.txt"), "utf8")
     .trim()
     .split("\n")) {
@@ -75,4 +75,47 @@ test("the docs command accepts every page name of earlier releases, and prints t
 test("the docs command suggests the explain command for an error code that the manual doesn't list", async (t) => {
   const { stdout } = await ask(["docs", "NR-HOST-LOOPBACK"], { cwd: scratch(t) });
   assert.match(stdout, /^NR-HOST-LOOPBACK\n.*loopback device.*\n {2}nomos-run explain NR-HOST-LOOPBACK\n/);
+});
+
+test("the docs command takes a page as a link writes it or in any case, and warns of an unknown section", async (t) => {
+  const cwd = scratch(t);
+  const docs = (name: string) => ask(["docs", name], { cwd });
+  assert.deepEqual(await docs("../README.md"), await docs("README"));
+  assert.match((await docs("../scenarios/smoke.scenario.ts")).stdout, /^import /m);
+  const { stdout } = await docs("tutorial");
+  assert.equal((await docs("Tutorial")).stdout, stdout);
+  const unknown = await docs("tutorial#nope");
+  assert.deepEqual([unknown.code, unknown.stdout], [0, stdout]);
+  assert.match(unknown.stderr, /^warning: docs\/tutorial\.md has no section "nope"/);
+  assert.doesNotMatch((await docs("checks")).stdout, /<!--/);
+});
+
+test("the docs command searches for a flag that the manual has, and refuses any other unknown flag", async (t) => {
+  const cwd = scratch(t);
+  assert.match((await ask(["docs", "--node-bin"], { cwd })).stdout, /^.+\n.*--node-bin/);
+  for (const words of [
+    ["--too", "here"],
+    ["tutorial", "--out"],
+    ["--out", "--to", "here"],
+  ])
+    assert.match((await ask(["docs", ...words], { cwd })).stderr, /NR-CLI-OPTION: .* has no option/, words.join(" "));
+});
+
+test("the docs command says when it has corrected a question, and when a search has found nothing", async (t) => {
+  const cwd = scratch(t);
+  const typo = await ask(["docs", "partiton"], { cwd });
+  assert.deepEqual([typo.code, typo.stderr], [0, 'searching for "partition" instead\n']);
+  assert.match((await ask(["docs", "xylophone"], { cwd })).stderr, /a search of the manual found nothing/);
+});
+
+test("the copy of a scenario includes the files that the scenario names", async (t) => {
+  const cwd = scratch(t);
+  await ask(["docs", "scenarios/services/indexer.scenario.ts", "--to", "."], { cwd });
+  assert.deepEqual(readdirSync(join(cwd, "scenarios/services")), ["indexer.mjs", "indexer.scenario.ts"]);
+});
+
+test("the help command warns of a word that is no command, and still exits with 0", async (t) => {
+  const { code, stderr } = await nomosRun(t, ["help", "explor"], { cwd: scratch(t) });
+  assert.equal(code, 0);
+  assert.match(stderr, /^warning: there is no command "explor"\. Did you mean explore\?/);
 });

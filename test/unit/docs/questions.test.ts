@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { searchSections, sectionsOf } from "../../../lib/cli/manual/search.ts";
+import { corrected } from "../../../lib/cli/manual/terms.ts";
 import { readPage } from "../../../scripts/generate/marked-tables.ts";
 import { pages } from "./extract.ts";
 
@@ -30,6 +31,10 @@ const QUESTIONS: readonly (readonly [string, RegExp])[] = [
   ["keep the network running after the test", /own-tests#keep-the-network-running/],
   ["run only some tests", /many-runs#run-only-some-tests/],
   ["what is inconclusive", /failures#(verdicts|.*inconclusive)/],
+  ["reorganization", /control#reorganisations|own-tests#.*reorg/],
+  ["change the config of a node", /real-nodes#change-a-nodes-configuration/],
+  ["override config", /real-nodes#change-a-nodes-configuration/],
+  ["explore", /find-bugs#/],
 ];
 
 const sections = pages()
@@ -44,4 +49,27 @@ test("the docs command answers common questions in its first three hits", () => 
     return hits.some((hit) => answer.test(hit)) ? [] : [`${question}: ${hits.join(", ")}`];
   });
   assert.deepEqual(unanswered, []);
+});
+
+test("a search for a flag or a variable puts its section before those that have only its words", () => {
+  const page = "# Time limit\nA time limit limits the time.\n## Other\nPass --time-limit, or set TIME_LIMIT.\n";
+  for (const name of ["--time-limit", "time-limit", "TIME_LIMIT"])
+    assert.equal(searchSections(sectionsOf("docs/a.md", page), name, 1)[0]?.anchor, "other", name);
+});
+
+test("an excerpt is a line of text, and never a comment or a fence", () => {
+  const page = "# Logs\n<!-- table: logs -->\n```logs\n```\nEvery node has one.\n<!-- /table -->\n";
+  assert.equal(searchSections(sectionsOf("docs/a.md", page), "logs", 1)[0]?.excerpt, "Every node has one.");
+});
+
+test("a word that the manual lacks is corrected for one typo or a missing space, and other words stay", () => {
+  const manual = "Shut down the cluster. The cluster has a colour and a clutter. Snapshots of a configuration go up.";
+  for (const [written, wanted] of [
+    ["shutdown", "shut down"],
+    ["the cluter?", "the cluster?"],
+    ["snapshost of a clustter", "snapshots of a cluster"],
+  ] as const)
+    assert.equal(corrected(written, manual), wanted);
+  for (const word of ["clutter", "color", "config", "shutup", "shot", "--clustr", "zebra"])
+    assert.equal(corrected(word, manual), word);
 });
