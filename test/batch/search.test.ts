@@ -31,7 +31,7 @@ test(
     const [found] = (JSON.parse(first.stdout) as ExploreResult).failures;
     assert.deepEqual([found?.shrunk?.to.faults, found?.shrunk?.rate], [["pause"], { failed: 1, runs: 1 }]);
     assert.ok(Number(found?.shrunk?.rateOverSeeds.runs) > 1, "other seeds are measured too");
-    assert.deepEqual(readdirSync(join(cwd, ".nomos-run")), ["latest", "runs", "search.html"]);
+    assert.deepEqual(readdirSync(join(cwd, ".nomos-run")), [".gitignore", "latest", "runs", "search.html"]);
     assert.equal(readdirSync(join(cwd, ".nomos-run/runs")).length, 2);
 
     assert.match(

@@ -12,7 +12,7 @@ import { DECLARATIONS_FOLDER, writeDeclarations } from "../../scenario/loader/de
 import { denoFilesAbove } from "../../scenario/loader/deno-imports.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
 import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
-import { PIPELINES, type Pipeline, pipelineText } from "../../scenario/loader/project/pipelines.ts";
+import { missingCommand, PIPELINES, type Pipeline, pipelineText } from "../../scenario/loader/project/pipelines.ts";
 import {
   COMPILER_OPTIONS,
   DENO_JSON,
@@ -94,12 +94,15 @@ const PIPELINE_ADVICE = `Next: give the pipeline a way to get nomos-run, and com
       Either add nomos-run to the root's package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.
       For a nightly search for bugs, also set NOMOS_NODE_URL to the address of your node's executable.
 `;
+const LOG_ADVICE =
+  "The log of the job compare can show how to stop nodes. If your logs are public, run it in a private mirror.";
 const BUILD_ADVICE = `      To compare each pull request with its base, set NOMOS_NODE_BUILD to a command that builds the node
       and prints its path from the repository's root.
+      ${LOG_ADVICE}
 `;
 const NODE_ADVICE = `      This is the node's repository, so the pipeline builds each pull request and compares it with its base.
       It runs no scenario files, because embedded nodes say nothing about a change here.
-      The log of the job compare can show how to stop nodes. If your logs are public, run it in a private mirror.
+      ${LOG_ADVICE}
       Pull requests from forks get no CI variables, so they fail with "nomos-run is missing".
       To test them too, write the address of NOMOS_RUN_URL into the pipeline itself.
 `;
@@ -121,9 +124,15 @@ async function writePipeline({ file, template, beside }: Pipeline, scenarios: st
     const shown = relative(folder, path);
     return (await writeNew(path, content)) ? `wrote ${shown}\n` : `kept  ${shown}, which already existed\n`;
   };
-  const present = attempt(() => readFileSync(join(root, file), "utf8"));
-  if (!beside || present === null || present.includes("nomos-run")) return `${await write(file)}${next}`;
-  return `${await write(file)}${await write(beside.file)}      ${beside.advice(repository.isNode)}\n${next}`;
+  const textOf = (name: string) => attempt(() => readFileSync(join(root, name), "utf8"));
+  // A pipeline that was kept may belong to another folder of scenarios.
+  const gap = () => {
+    const command = missingCommand([file, beside?.file ?? file].map(textOf).join("\n"), repository);
+    return command ? `      it doesn't name this folder; if it doesn't run these scenarios yet, add: ${command}\n` : "";
+  };
+  const present = textOf(file);
+  if (!beside || present === null || present.includes("nomos-run")) return `${await write(file)}${gap()}${next}`;
+  return `${await write(file)}${await write(beside.file)}${gap()}      ${beside.advice(repository.isNode)}\n${next}`;
 }
 
 /** Names the entries that an existing tsconfig.json lacks. */

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, realpathSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, realpathSync, writeFileSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
@@ -10,6 +10,18 @@ export async function ifExists<T>(call: Promise<T>): Promise<T | null> {
     if (["ENOENT", "ENOTDIR"].includes(systemCode(error) ?? "")) return null;
     throw error;
   });
+}
+
+/** The folders that nomos-run fills in a user's project, and that nobody should commit. */
+const GENERATED = [".nomos", ".nomos-run"];
+
+/**
+ * Makes git ignore a generated folder that was just created. An existing folder stays as it is, because the user may
+ * have committed its files.
+ */
+function hideFromGit(folder: string): void {
+  // If the disk is full, the next write reports it.
+  if (GENERATED.includes(basename(folder))) attempt(() => writeFileSync(join(folder, ".gitignore"), "*\n"));
 }
 
 /**
@@ -27,17 +39,23 @@ export async function makeFolder(path: string): Promise<void> {
     place = dirname(place);
   }
   for (const folder of missing) {
-    await mkdir(folder).catch(async (error: NodeJS.ErrnoException) => {
-      const made = error.code === "EEXIST" && (folder !== missing.at(-1) || (await isFolder(folder)));
-      if (!made) throw error;
-    });
+    await mkdir(folder).then(
+      () => hideFromGit(folder),
+      async (error: NodeJS.ErrnoException) => {
+        const made = error.code === "EEXIST" && (folder !== missing.at(-1) || (await isFolder(folder)));
+        if (!made) throw error;
+      },
+    );
   }
 }
 
 /** Like {@link makeFolder}, but synchronous. If a file has the folder's path, only a later use of the folder fails. */
 export function makeFolderSync(path: string): void {
   const missing = [path, ...foldersAbove(path)].filter((folder) => !existsSync(folder));
-  for (const folder of missing.reverse()) attempt(() => mkdirSync(folder), ["EEXIST"]);
+  for (const folder of missing.reverse()) {
+    attempt(() => mkdirSync(folder), ["EEXIST"]);
+    hideFromGit(folder);
+  }
 }
 
 async function isFolder(path: string): Promise<boolean> {

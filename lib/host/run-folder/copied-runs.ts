@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { archiveFormat, unpackFiles } from "../files/archive.ts";
 import { attempt } from "../files/attempt.ts";
 import { writeError } from "../files/disk-errors.ts";
+import { makeFolderSync } from "../files/paths.ts";
 import { withRegular } from "./regular-file.ts";
 
 /** The files that a run creates first; a damaged run may lack one of them. */
@@ -62,7 +63,7 @@ export async function unpackedArchive(path: string, store: string): Promise<stri
 
 function newFolderIn(store: string): string {
   try {
-    mkdirSync(store, { recursive: true });
+    makeFolderSync(store);
     return mkdtempSync(join(store, "partial-"));
   } catch (thrown) {
     throw writeError(store, thrown);

@@ -1,9 +1,9 @@
-import { mkdir, mkdtemp, rename, rm, stat } from "node:fs/promises";
+import { mkdtemp, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { unpackTar } from "../../host/files/archive.ts";
 import { checkedDigest } from "../../host/files/file-digest.ts";
-import { ifExists } from "../../host/files/paths.ts";
+import { ifExists, makeFolder } from "../../host/files/paths.ts";
 import { checkRevision, metaIn, revisionIn } from "./bundle-meta.ts";
 
 /** The cache of unpacked bundles. Each folder is named after the digest of its archive. */
@@ -28,7 +28,7 @@ export async function unpackBundle(tar: string, revision: string | undefined): P
 }
 
 async function unpackTo(folder: string, tar: string): Promise<void> {
-  await mkdir(dirname(folder), { recursive: true });
+  await makeFolder(dirname(folder));
   const scratch = await mkdtemp(`${folder}-`);
   try {
     await unpackTar(tar, scratch, { strip: 1 });

@@ -5,6 +5,7 @@ import { pause } from "../../core/wait.ts";
 import { jsonOrNull } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
+import { makeFolderSync } from "../../host/files/paths.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { checkLatest, pointLatest } from "../../host/run-folder/latest.ts";
 import type { ClockName } from "../../model/plan.ts";
@@ -72,6 +73,7 @@ export class Workers implements AsyncDisposable {
     this.#out = out;
     checkLatest(out);
     try {
+      makeFolderSync(out);
       mkdirSync(join(out, "runs"), { recursive: true });
       this.#scratch = makeTrialFolder(out);
     } catch (thrown) {

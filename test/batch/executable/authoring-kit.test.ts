@@ -113,7 +113,10 @@ test("init overwrites nothing", (t) => {
     stdout,
     /kept {2}first\.scenario\.ts, which already existed\nwrote nomos\.config\.ts\nkept {2}tsconfig\.json, which already existed\n/,
   );
-  assert.match(stdout, /"paths": \{ "nomos-run": \["\.\/\.nomos\/node_modules\/nomos-run\/lib\/index\.d\.ts"\] \}/);
+  assert.match(
+    stdout,
+    /"paths": \{ "nomos-run": \["\.\/\.nomos\/node_modules\/nomos-run\/lib\/index\.d\.ts"\], "zx": /,
+  );
   assert.equal(readFileSync(join(folder, "tsconfig.json"), "utf8"), "{}");
   assert.equal(readFileSync(join(folder, "first.scenario.ts"), "utf8"), "mine");
 });
@@ -133,7 +136,7 @@ test("the types command refreshes its own declarations and leaves other files al
     "a file that an older version wrote is gone",
   );
   assert.equal(readFileSync(join(folder, DECLARATIONS, "nomos-run/mine.d.ts"), "utf8"), "mine");
-  assert.deepEqual(readdirSync(join(folder, ".nomos")), ["node_modules"]);
+  assert.deepEqual(readdirSync(join(folder, ".nomos")), [".gitignore", "node_modules"]);
 
   rmSync(join(folder, DECLARATIONS), { recursive: true });
   mkdirSync(join(folder, DECLARATIONS, "theirs"), { recursive: true });

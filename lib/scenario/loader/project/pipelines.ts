@@ -49,8 +49,7 @@ export function pipelineText(template: string, { scenarios, isNode, isIncluded }
   const conditions: Record<string, boolean> = { node: isNode, scenarios: !isNode, included: isIncluded };
   const values: Record<string, string> = {
     TESTS: pathWord(scenarios),
-    // Pass `--config`, because CI jobs run in the repository's root and wouldn't find a project file in another folder.
-    CONFIG: scenarios === "." ? "" : ` --config ${pathWord(`${scenarios}/${PROJECT_FILE}`)}`,
+    CONFIG: configFlag(scenarios),
     BUILD: NODE_BUILD,
     INPUTS,
   };
@@ -58,6 +57,18 @@ export function pipelineText(template: string, { scenarios, isNode, isIncluded }
   return withIncludes(template)
     .replace(/^ *#if (\w+)\n(.*?)(?:^ *#else\n(.*?))?^ *#end\n/gms, choose)
     .replace(/@([A-Z]+)@/g, (_, name: string) => must(values[name], name));
+}
+
+/** CI jobs run in the repository's root, so they wouldn't find a project file in another folder without this flag. */
+function configFlag(scenarios: string): string {
+  return scenarios === "." ? "" : ` --config ${pathWord(`${scenarios}/${PROJECT_FILE}`)}`;
+}
+
+/** Returns the command that runs the scenarios, unless this pipeline already names their folder or needs none. */
+export function missingCommand(pipeline: string, { scenarios, isNode }: Omit<Repository, "isIncluded">): string | null {
+  const command = `nomos-run run ${pathWord(scenarios)}`;
+  const isNamed = pipeline.split("\n").some((line) => `${line} `.includes(`${command} `));
+  return isNode || isNamed ? null : command + configFlag(scenarios);
 }
 
 function withIncludes(file: string): string {

@@ -3,6 +3,7 @@ import { attempt } from "../../../host/files/attempt.ts";
 import { DECLARATIONS_FOLDER } from "../declarations.ts";
 
 const INDEX = `${DECLARATIONS_FOLDER}/nomos-run/lib/index.d.ts`;
+const ZX = `${DECLARATIONS_FOLDER}/zx/build/index.d.ts`;
 const TYPES = `${DECLARATIONS_FOLDER}/@types`;
 
 /** Returns the compiler options for finding nomos-run that this tsconfig.json and the files it extends lack. */
@@ -10,7 +11,7 @@ export function missingEntries(tsconfig: string): string[] {
   const { paths, typeRoots } = attempt(() => parseTsconfig(tsconfig))?.compilerOptions ?? {};
   const has = (list: unknown, path: string) => Array.isArray(list) && list.some((item) => String(item).includes(path));
   return [
-    ...(has(paths?.["nomos-run"], INDEX) ? [] : [`"paths": { "nomos-run": ["./${INDEX}"] }`]),
+    ...(has(paths?.["nomos-run"], INDEX) ? [] : [`"paths": { "nomos-run": ["./${INDEX}"], "zx": ["./${ZX}"] }`]),
     ...(has(typeRoots, TYPES) ? [] : [`"typeRoots": ["./${TYPES}"]`]),
   ];
 }
