@@ -40,11 +40,15 @@ export const ERROR_PAGES: Readonly<Partial<Record<ErrorCode, string>>> = {
     "Prometheus or Grafana exited immediately or wasn't ready within a minute. The image is a different program or an incompatible version, the port is taken, or the engine runs in a virtual machine with its own network. docker run IMAGE --version shows whether the image is the right one.",
   "NR-DOCKER-SILENT":
     "The engine is hung or still starting, the machine is overloaded, or a firewall drops the traffic. Try docker version. If docker version hangs too, restart the engine.",
+  "NR-HOST-COMMAND":
+    "A shell command, usually of a task, couldn't start or didn't exit with 0. The message quotes the end of its output, and --verbose shows all of it. To repeat only the task, use nomos-run task NAME --verbose. If a task's command may fail, call .nothrow() on it.",
   "NR-HOST-DOWNLOAD-MISSING":
     "Perhaps the version was never released for this platform. If the task has an option for the base URL, you can set another server.",
   "NR-HOST-GUARDIAN-DIED":
     "Something killed the run's clean-up process, or the machine ran out of memory. The run stops, because it relies on the guardian to clean up.",
   "NR-HOST-GUARDIAN-START": `A run can't start without the guardian, which cleans up after it. ${BUSY}`,
+  "NR-HOST-NODE":
+    "The npm package and the sources run on the Node that you have installed, and node --version shows its version. Install a newer Node, or use the nomos-run executable, which includes one.",
   "NR-HOST-REPLACED":
     "nomos-run was built or upgraded during the run, so restarted nodes would run a different version from the others.",
   "NR-HOST-SCENARIO-EXIT":
@@ -76,7 +80,8 @@ export const ERROR_PAGES: Readonly<Partial<Record<ErrorCode, string>>> = {
     "The task's earlier outputs are unchanged. nomos-run task NAME --dry-run shows its inputs, outputs and steps.",
   "NR-TASK-INPUT":
     "The path is misspelt, or it is relative to another working folder. nomos-run task NAME --dry-run shows all inputs of the task.",
-  "NR-TASK-UNKNOWN": "For a custom task, name the file that defines it with --file.",
+  "NR-TASK-UNKNOWN":
+    "Export a custom task, as in export const NAME = task(...). Unless the task is in nomos.tasks.ts, also name its file with --file.",
   "NR-LIB-CLOSED": "Await all work before you call close(), or before an await using scope ends.",
   "NR-LIB-EVENT": "The error ended the run. Only collect events in onEvent, and check them after the run.",
   "NR-LIB-FUNDS":

@@ -231,8 +231,11 @@ export function inOrder(asked: readonly AskedTask[], known: ReadonlyMap<string, 
 export function findTask(name: string, known: ReadonlyMap<string, Task>, why?: string): Task {
   const task = known.get(name);
   if (task) return task;
+  const advice =
+    didYouMean(name, [...known.keys()]) ||
+    "A custom task must be exported, from nomos.tasks.ts or from the scenario file. ";
   throw new CodedError("NR-TASK-UNKNOWN", `${why === undefined ? "" : `${why}, but `}there is no task ${name}`, {
-    hint: `${didYouMean(name, [...known.keys()])}nomos-run task --list shows all tasks.`,
+    hint: `${advice}nomos-run task --list shows all tasks.`,
   });
 }
 

@@ -219,7 +219,12 @@ async function abandoned(signal: AbortSignal, clock: Clock): Promise<never> {
 }
 
 function failure(thrown: unknown, task: string): CodedError {
-  if (thrown instanceof CodedError) return thrown;
+  if (thrown instanceof CodedError) {
+    // The error of a command knows only the command, and a run may have several tasks.
+    const { code, message, hint, quoted, cause } = thrown;
+    if (code !== "NR-HOST-COMMAND") return thrown;
+    return new CodedError(code, `task ${task}: ${message}`, { ...(hint && { hint }), quoted, cause });
+  }
   return new CodedError("NR-TASK-FAILED", `task ${task} failed: ${errorText(thrown)}`, {
     hint: "Use --debug to see the stack trace.",
     cause: thrown,

@@ -24,7 +24,7 @@ test("a task reports a failed command of zx's imported $, and ends the commands 
   const cwd = withTask(t, "$`sleep 600`.nothrow(); await $`echo broken; exit 7`;");
   const { code, stderr } = await nomosRun(t, ["task", "own"], { cwd, env: { MARK: cwd } });
   assert.equal(code, 3, stderr);
-  assert.match(stderr, /NR-HOST-COMMAND: echo broken; exit 7 exited with code 7:\s+broken/);
+  assert.match(stderr, /NR-HOST-COMMAND: task own: echo broken; exit 7 exited with code 7:\s+broken/);
   assert.deepEqual(processesWith(`MARK=${cwd}`), []);
 });
 

@@ -113,7 +113,7 @@ test("build-bundle builds and bundles binaries, and restores them only for the r
   assert.match(broken.stdout, /has uncommitted changes on top of \w{12}/);
   assert.match(
     broken.stderr,
-    /NR-HOST-COMMAND: cargo build .*--features testing,extra --profile dev --offline .* exited with code 101:\n(.*\n)*.*error/,
+    /NR-HOST-COMMAND: task build-bundle: cargo build .*--features testing,extra --profile dev --offline .* exited with code 101:\n(.*\n)*.*error/,
   );
   assert.match(
     execFileSync(join(cwd, "bin/nomos-node"), { encoding: "utf8" }),

@@ -201,7 +201,10 @@ test("the task runner leaves no partial output after a task fails or takes too l
   const { cwd, run, ok } = prepare(t);
   const failed = await run("failing");
   assert.equal(failed.code, 3);
-  assert.match(failed.stderr, /^error NR-HOST-COMMAND: echo part > .* exited with code 7:\n {4}no such luck\n/);
+  assert.match(
+    failed.stderr,
+    /^error NR-HOST-COMMAND: task failing: echo part > .* exited with code 7:\n {4}no such luck\n/,
+  );
   assert.match(
     (await run("forgetful")).stderr,
     /NR-TASK-OUTPUT: task forgetful finished without creating its output never/,

@@ -104,7 +104,7 @@ test("the runner ends the run with an error before the deployment if a task fail
   const cwd = prepare(t);
   const { code, stdout } = await runProgram(t, ["a.scenario.ts#failing"], { cwd });
   assert.equal(code, 3);
-  assert.match(stdout, /error NR-HOST-COMMAND in tasks: echo half/);
+  assert.match(stdout, /error NR-HOST-COMMAND in tasks: task \S+: echo half/);
   const report = readReport(latestRun(cwd));
   assert.deepEqual([report.verdict, report.inventory.created], ["error", 0]);
   assert.ok(!existsSync(join(cwd, "made/never")));

@@ -515,6 +515,12 @@ const REFUSALS: readonly Refusal[] = [
   Did you mean setup-circuits? nomos-run task --list shows all tasks.`,
   },
   {
+    what: "a task that no file exports",
+    line: "task limits",
+    says: `error NR-TASK-UNKNOWN: there is no task limits
+  A custom task must be exported, from nomos.tasks.ts or from the scenario file. nomos-run task --list shows all tasks.`,
+  },
+  {
     what: "a task's option without its value",
     line: "task doctor backend",
     says: `error NR-CLI-ARGUMENT: "backend" is not an option of a task
