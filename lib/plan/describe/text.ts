@@ -241,7 +241,7 @@ function forecastEntries(resolved: ResolvedPlan): Entry[] {
       [
         `${drive} (${forecast.driveSlots} slots), then ${settle}`,
         `${forecast.windowSlots} slots judged: about ${Math.round(forecast.expectedBlocks)} blocks, at least ${forecast.minimumBlocks}`,
-        `judging liveness needs a drive of ${formatDuration(shortest)} or more; natural conflict at the LIB ${chance(forecast.naturalConflict)}`,
+        `${shortest > 0 ? `judging liveness needs a drive of ${formatDuration(shortest)} or more; ` : ""}natural conflict at the LIB ${chance(forecast.naturalConflict)}`,
       ],
     ],
   ];
