@@ -159,8 +159,12 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const parts = builtIn(nodeBinaryOf(args));
   const { registry } = parts;
   const loaded = file === undefined ? null : await loadPlanFor(file, given, registry, context);
-  const { written, settings } = loaded ? { written: loaded.plan, settings: given } : calmNetwork(given, registry);
-  const asked = simulatedIfPossible(written, settings, registry).plan;
+  const { written, settings } = loaded
+    ? { written: loaded.plan, settings: given }
+    : calmNetwork(given, registry, old !== null);
+  // The simulation can't run an old build.
+  const resolveFor = old ? resolve : simulatedIfPossible;
+  const asked = resolveFor(written, settings, registry).plan;
   // With --in-cluster, this value is only a placeholder, because the Kubernetes Job chooses the proofs itself.
   const proofs = client
     ? "real"
@@ -168,7 +172,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const proofPace = new ProofPace(given.nodeBinary, registry, context);
   const pacedWith = async (chosen: Partial<Settings>) => {
     const resolveWith = (more: readonly SetField[]) =>
-      simulatedIfPossible(written, { ...settings, ...chosen, sets: [...(settings.sets ?? []), ...more] }, registry);
+      resolveFor(written, { ...settings, ...chosen, sets: [...(settings.sets ?? []), ...more] }, registry);
     return resolveWith(client ? [] : await proofPace.slots(resolveWith));
   };
   const resolved = await pacedWith({ wantsDevProofs: proofs !== "real" });
@@ -279,7 +283,7 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   if (result.comparison && !job && !args.has("shard"))
     publishComparison(comparisonPage(result.comparison, result), out, context);
   if (args.has("shard")) {
-    const shared = simulatedIfPossible(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
+    const shared = resolveFor(written, { ...settings, drawnSeed: SHARED_SEED }, registry).plan;
     const against = result.comparison ? [result.comparison.builds] : [];
     writeShardResult(
       out,

@@ -8,6 +8,7 @@ import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { fingerprint } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { RefusedPlan, type WrittenDocument, type WrittenProgram } from "../../plan/written.ts";
 import { openJobSummary } from "../../report/job-summary.ts";
 import { printable } from "../../report/printable.ts";
@@ -78,7 +79,7 @@ export function checkOldBuild(
       "--against can't be used with a scenario that names programs",
       "Remove program() from the scenario.",
     );
-  const alone = planOfOld(old, { document, setting });
+  const alone = planOfOld(old, plan, { document, setting });
   if (alone?.nodeKind !== plan.nodeKind)
     throw optionError(
       "--against needs a new build of the same node kind as the old build",
@@ -87,12 +88,13 @@ export function checkOldBuild(
   if (isInCluster) checkNodes(alone, env);
 }
 
-/** Resolves the plan for the old build. Returns null if that is a real node but the search is simulated. */
-function planOfOld(old: WrittenProgram, { document, setting }: Searched): Plan | null {
+/** Resolves the plan for the old build. Returns null if the plan is for embedded nodes and refuses that build's kind. */
+function planOfOld(old: WrittenProgram, { nodeKind }: Plan, { document, setting }: Searched): Plan | null {
   try {
     return withPrograms(setting, [old]).planner.resolve(document).plan;
   } catch (thrown) {
-    if (thrown instanceof RefusedPlan && thrown.problems.some(({ code }) => code === "NR-SIM-NODE-KIND")) return null;
+    const oldKind = old.source?.type === "file" ? setting.settings.kindOfFile?.(old.source.name) : undefined;
+    if (thrown instanceof RefusedPlan && nodeKindHas(nodeKind, "isEmbedded") && oldKind !== nodeKind) return null;
     throw thrown;
   }
 }

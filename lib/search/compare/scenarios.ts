@@ -107,6 +107,11 @@ export class Scenarios {
       .map(([, one]) => ({ ...this.of({ type: "document", document: one }, trial), isShort: true }));
   }
 
+  /** True if the network is too small to have a node of each build. */
+  get hasOneNode(): boolean {
+    return roster(this.#busy.topology).length < 2;
+  }
+
   /** Returns a calm network of both builds, with a wallet from which they fund payments. Null if its plan is invalid. */
   mixed(): Scenario | null {
     const plain = withDrive(this.#busy, this.#timeOf(MIXED_BLOCKS));
@@ -115,7 +120,7 @@ export class Scenarios {
 
   #ofBoth(document: WrittenDocument): Scenario | null {
     const programs = programsFor(document, { builds: this.#builds });
-    const isValid = roster(document.topology).length > 1 && resolvedIfValid({ ...document, programs }, this.#planner);
+    const isValid = !this.hasOneNode && resolvedIfValid({ ...document, programs }, this.#planner);
     return isValid ? this.of({ type: "document", document }, NO_TRIAL) : null;
   }
 

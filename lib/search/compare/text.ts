@@ -87,6 +87,7 @@ export function briefRows(outcome: Outcome): Row[] {
   const accept = acceptPieces(outcome);
   return [
     ...rowsOf("undecided"),
+    ["also", hiddenDoubt(outcome)],
     ...rowsOf("differs"),
     // Add the counts only if the verdict's line was shortened. A full verdict line already has them.
     ["besides", briefReason(outcome) ? tally.join(", ") : null],
@@ -94,6 +95,11 @@ export function briefRows(outcome: Outcome): Row[] {
     unmatchedRow(outcome),
     ["changed code", outcome.changed && changedCodeText(outcome.changed).summary],
   ];
+}
+
+/** Returns the next reason for an inconclusive verdict, such as the budget that it needs, if undecided entries hide it. */
+function hiddenDoubt(outcome: Outcome): string | undefined {
+  return entriesOf(outcome).new.length === 0 && briefReason(outcome) ? outcome.doubts[0] : undefined;
 }
 
 function unmatchedRow(outcome: Outcome): Row {
@@ -226,6 +232,7 @@ export function comparisonPage(outcome: Outcome, searched: Searched): string[] {
     ...(entries.new.length > 0 ? [listOf("new", "1.")] : []),
     ...(accept ? [`If the change is intended, write ${code(accept)} in ${WHERE_TO_ACCEPT}.`] : []),
     ...sectionsOf(["undecided"]),
+    ...[hiddenDoubt(outcome) ?? []].flat().map((doubt) => `Also, ${prose(doubt)}.`),
     "<details><summary>What else was compared</summary>",
     `The new build ${code(builds.new)} was compared with ${code(against)}, which is ${code(builds.old)}. ` +
       `Beside ${counted(trials, "trial")}, the new build had ${counted(runs.new, "run")}, the old one ${runs.old}, ` +

@@ -8,6 +8,7 @@ import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { nodeKindHas, runsIn } from "../../model/traits.ts";
+import { atSite } from "../../plan/call-site.ts";
 import type { Settings } from "../../plan/inputs.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
@@ -15,8 +16,21 @@ import { prepareEarly } from "../../runner/node-program.ts";
 import type { Parts } from "../../runner/start.ts";
 import { scenario } from "../../scenario/builder/scenario.ts";
 
-/** Returns a scenario without traffic or faults. Nodes in real time get the profile `fast`, unless the user names one. */
-export function calmNetwork(given: Settings, registry: Registry): { written: WrittenPlan; settings: Settings } {
+interface CalmNetwork {
+  readonly written: WrittenPlan;
+  readonly settings: Settings;
+}
+
+/**
+ * Returns a scenario without traffic or faults. Nodes in real time get the profile `fast`, unless the user names one.
+ * @param isCompared true if the search also runs an old build
+ */
+export function calmNetwork(given: Settings, registry: Registry, isCompared = false): CalmNetwork {
+  // The user didn't write this scenario, so a refusal must not point to its lines.
+  return atSite(undefined, () => networkFor(given, registry, isCompared));
+}
+
+function networkFor(given: Settings, registry: Registry, isCompared: boolean): CalmNetwork {
   const saved = given.snapshot === undefined ? null : attempt(() => registry.readSnapshot?.(given.snapshot ?? ""));
   const ofSize = (size: number) =>
     scenario("nodes")
@@ -29,7 +43,9 @@ export function calmNetwork(given: Settings, registry: Registry): { written: Wri
       .expectConsensusLiveness();
   const { plan, sources } = resolve(ofSize(4).build(), given, registry);
   const isEmbedded = nodeKindHas(plan.nodeKind, "isEmbedded");
-  const isSimulated = isEmbedded && (!sources.overrideOf("deployer") || runsIn(plan.deployer, "virtual time"));
+  // The simulation can't run another executable, such as an old build.
+  const isAlone = !isCompared && !plan.programs;
+  const isSimulated = isEmbedded && (sources.overrideOf("deployer") ? runsIn(plan.deployer, "virtual time") : isAlone);
   if (isSimulated) {
     const written = ofSize(5).expectConvergence().expect("promptness").build();
     return { written, settings: { ...given, deployer: "sim" } };

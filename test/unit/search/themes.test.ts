@@ -124,6 +124,24 @@ test("in a search trial, a node joins or is wiped only once the chain has many l
   assert.ok(Number(arrival?.atMs) >= 20 * calm.forecast.blockIntervalMs);
 });
 
+test("a search simulates embedded nodes only if it runs no other executable, and its refusals name no line of ours", () => {
+  const kindOfFile = () => "reference";
+  const own = { drawnSeed: "1", nodeBinary: "/bin/nomos-run", nodeBinaryKind: kindOfFile(), kindOfFile };
+  const networks = [
+    calmNetwork({ drawnSeed: "1" }, registry),
+    calmNetwork({ drawnSeed: "1" }, registry, true),
+    calmNetwork(own, registry),
+  ];
+  assert.deepEqual(
+    networks.map((one) => resolve(one.written, one.settings, registry).plan.deployer),
+    ["sim", "local", "local"],
+  );
+  assert.throws(
+    () => calmNetwork({ ...own, deployer: "sim" }, registry),
+    ({ message }: Error) => message.includes("NR-PLAN-PROGRAM") && !message.includes("subject.ts"),
+  );
+});
+
 function forRealNodes() {
   const { written: real, settings } = calmNetwork({ drawnSeed: "1", nodeKind: "logos" }, registry);
   const first = resolve(real, settings, registry);

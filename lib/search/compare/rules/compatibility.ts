@@ -26,7 +26,9 @@ import { BROKEN_WAYS, REASON_CHARACTERS } from "../titles.ts";
 
 const MIXING: readonly Way[] = ["mixed network", "mixed network across epochs"];
 
-export type WayScenarios = Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll" | "upgradeWithBlend">;
+export type WayScenarios = Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll" | "upgradeWithBlend"> & {
+  readonly hasOneNode?: boolean;
+};
 
 type WayResult =
   | { readonly is: "working" }
@@ -68,6 +70,7 @@ export class Compatibility {
   readonly #table: Pick<Table, "resultsOf">;
   readonly #isOld: (observation: Observation) => boolean;
   readonly #isFirstShard: boolean;
+  readonly #hasOneNode: boolean;
   /** Set if the builds' configuration files already show that they can't share a chain. */
   #refusal: string | undefined;
 
@@ -83,6 +86,7 @@ export class Compatibility {
     isFirstShard: boolean,
   ) {
     this.#isFirstShard = isFirstShard;
+    this.#hasOneNode = scenarios.hasOneNode ?? false;
     this.questions = WAYS.map((way) => ({
       name: way,
       mayFail: true,
@@ -204,6 +208,8 @@ export class Compatibility {
   /** Judges one way of mixing builds. A repeated failure is an incompatibility only if the old build alone works. */
   #own(way: Way): WayResult {
     const scenario = this.#scenarios[way];
+    if (this.#hasOneNode && MIXING.includes(way))
+      return { is: "open", why: "it needs two validators, one for each build; add one to the scenario", next: null };
     if (!scenario) return { is: "open", why: "the plan for this test is invalid for these nodes", next: null };
     const [runs, controls] = [this.#table.resultsOf(scenario, "mixed"), this.#table.resultsOf(scenario, "old")];
     if (runs.some((one) => one.run?.coverage.sometimes[compatibility.kind] && !breakIn(one))) return { is: "working" };
@@ -211,7 +217,7 @@ export class Compatibility {
     const [first] = breaks;
     const evidence = first && breakIn(first);
     if (!evidence || breaks.length < BREAKING_RUNS) {
-      const why = evidence ?? runs.at(-1)?.why ?? "the search ended before it was tried";
+      const why = evidence ?? runs.at(-1)?.why ?? "the search ended before it was tried; try a larger --budget";
       return { is: "open", why, next: runs.length < MAX_RUNS ? "mixed" : null };
     }
     if (controls.some((control) => failsAlike(control, first)))

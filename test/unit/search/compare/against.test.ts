@@ -13,7 +13,7 @@ import {
   type Outcome,
   toAccept,
 } from "../../../../lib/search/compare/outcome.ts";
-import { comparisonPage } from "../../../../lib/search/compare/text.ts";
+import { briefRows, comparisonPage } from "../../../../lib/search/compare/text.ts";
 import { findingNamed, isAccepted } from "../../../../lib/search/triage/observations.ts";
 import { scratch } from "../../../support/program.ts";
 
@@ -78,6 +78,18 @@ test("a bug that one shard saw on the old build counts as old in all shards", ()
     verdict: "inconclusive",
     why: "nothing new so far, but 1 undecided: finding b; 1 in both",
   });
+});
+
+test("a comparison with undecided entries still names the budget that its first round needs", () => {
+  const doubt = "no trial judged payments; the first round needs about --budget 9m";
+  const shows = (...entries: Entry[]) => {
+    const outcome = outcomeWith(entries, { doubts: [doubt] });
+    const texts = [briefRows(outcome), comparisonPage(outcome, { trials: 0, themes: {} }).slice(1)];
+    return texts.map((text) => text.join().includes("--budget 9m"));
+  };
+  assert.deepEqual(shows({ state: "undecided", name: "upgrade" }), [true, true]);
+  // Without undecided entries, the verdict's own line has the budget.
+  assert.deepEqual(shows(), [false, false]);
 });
 
 test("the verdict of a build comparison counts the differences that are still unconfirmed", () => {

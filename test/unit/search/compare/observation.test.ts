@@ -448,6 +448,15 @@ test(
   },
 );
 
+test("an undecided test of compatibility says what it needs", () => {
+  const scenarios = { mixed: () => null, acrossEpochs: () => null, upgradeWithBlend: () => null, hasOneNode: true };
+  const upgradeOfAll = (back: boolean) => scenarioNamed(back ? "rollback" : "upgrade");
+  const ways = new Compatibility({ ...scenarios, upgradeOfAll }, results(), () => false, true);
+  const whyOf = (way: Way) => ways.questions.find(({ name }) => name === way)?.describe().what ?? "";
+  assert.match(whyOf("mixed network"), /needs two validators/);
+  assert.match(whyOf("rollback"), /a larger --budget/);
+});
+
 test("builds count as incompatible only if a mixed network fails twice and the old build alone passes", () => {
   const breaking = (...broken: Way[]) =>
     together((way, side) => (side === "mixed" && broken.includes(way) ? split() : joined())).summary;
