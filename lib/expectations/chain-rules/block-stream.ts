@@ -3,16 +3,14 @@
 import { bytesToHex } from "../../core/bytes.ts";
 import { blake2b256 } from "../../model/chain/blake2b.ts";
 import type { HeaderId, TxHash } from "../../model/chain/types.ts";
-import type { EventOf } from "../../model/events/events.ts";
 import { slotStart } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
+import { type Connection, connectionsOf } from "./connections.ts";
 import { chainsImprove, keepsPlan } from "./consensus.ts";
-import { breach, type Facts, isOnlineAt, type Life, lifeOf, runningMs, short } from "./facts.ts";
+import { breach, type Facts, isOnlineAt, type Life, runningMs, short } from "./facts.ts";
 import { STREAMED_WITHIN_MS } from "./routes.ts";
-
-type Line = EventOf<"blocks.streamed">;
 
 /**
  * A client counts as slow if it is this many blocks behind. A node buffers 16 blocks for a client, and drops older
@@ -22,13 +20,7 @@ const BACKLOG = 12;
 /** A stream may be this far behind its node, and further for each transaction that the node must encode, in ms. */
 const SILENCE_MS = { least: 10_000, perTransaction: 200 } as const;
 
-/** One connection to a stream of new blocks. */
-interface Stream {
-  readonly life: Life;
-  readonly lines: Line[];
-  opened?: EventOf<"blocks.opened">;
-  closed?: EventOf<"blocks.closed">;
-}
+type Stream = Connection<"blocks">;
 
 /** Returns a short text that depends on these transactions and their order. */
 export function digestOf(txs: readonly TxHash[]): string {
@@ -37,7 +29,8 @@ export function digestOf(txs: readonly TxHash[]): string {
 
 /** The stream has each block that its node applies, on any branch: once, after its parent, and with the node's tip. */
 export function* newBlocksAreStreamed(facts: Facts): Iterable<Violation> {
-  const streams = streamsOf(facts);
+  const { all } = facts;
+  const streams = connectionsOf(facts, all("blocks.opened"), all("blocks.streamed"), all("blocks.closed"));
   // Blame the stream for a tip that gets worse only if no node really moved to a worse chain.
   const choosesWell = streams.length > 0 && [...chainsImprove({ ...facts, tally: () => undefined })].length === 0;
   for (const stream of streams) {
@@ -49,29 +42,6 @@ export function* newBlocksAreStreamed(facts: Facts): Iterable<Violation> {
     if (closed?.by === "node" && endOf(facts, life) - closed.t > GRACES.stopping.ms)
       yield breach("block-stream-ended", closed, `ran on, but ended its stream of new blocks ${atTime(closed.t)}`, {});
   }
-}
-
-function streamsOf(facts: Facts): readonly Stream[] {
-  const events = [...facts.all("blocks.opened"), ...facts.all("blocks.streamed"), ...facts.all("blocks.closed")];
-  const streams: Stream[] = [];
-  const open = new Map<string, Stream>();
-  for (const event of events.sort((a, b) => a.seq - b.seq)) {
-    let stream = open.get(event.node);
-    if (!stream) {
-      const life = lifeOf(facts, event);
-      if (!life) continue;
-      stream = { life, lines: [] };
-      streams.push(stream);
-      open.set(event.node, stream);
-    }
-    if (event.type === "blocks.opened") stream.opened = event;
-    else if (event.type === "blocks.streamed") stream.lines.push(event);
-    else {
-      stream.closed = event;
-      open.delete(event.node);
-    }
-  }
-  return streams;
 }
 
 /** Returns the time until which a node's process had to answer requests. That ends when it is asked to stop. */

@@ -5,6 +5,7 @@ import type { EventOf } from "../../model/events/events.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
+import { type Connection, connectionsOf } from "./connections.ts";
 import { keepsPlan } from "./consensus.ts";
 import { ancestorAt, breach, cameWithOnline, type Facts, type Life, lifeOf, runningMs, short } from "./facts.ts";
 
@@ -86,17 +87,12 @@ function wasEnding(life: Life | undefined, { t }: { readonly t: number }): boole
 /** A block that a node shows as final must be in its stream after this long. */
 export const STREAMED_WITHIN_MS = 3_000;
 
-/** One connection to a stream of final blocks. */
-interface Stream {
-  readonly life: Life;
-  readonly lines: EventOf<"finals.streamed">[];
-  opened?: EventOf<"finals.opened">;
-  closedAt?: number;
-}
+type Stream = Connection<"finals">;
 
 /** The stream of final blocks has each block that becomes final: once, in order, and with its height. */
 export function* streamsAreWhole(facts: Facts): Iterable<Violation> {
-  for (const stream of streamsOf(facts)) {
+  const { all } = facts;
+  for (const stream of connectionsOf(facts, all("finals.opened"), all("finals.streamed"), all("finals.closed"))) {
     facts.tally(stream.lines.length);
     const mismatches = [...wrongHeights(facts, stream)];
     yield* mismatches;
@@ -115,30 +111,6 @@ function* wrongHeights({ blocks }: Facts, { lines }: Stream): Iterable<Violation
     const did = `streamed ${short(block)} as final with the height ${height} ${atTime(t)}, but that block is at height ${actual}`;
     yield breach("final-stream-wrong", line, did, { block, height, actual });
   }
-}
-
-function streamsOf(facts: Facts): readonly Stream[] {
-  const { all } = facts;
-  const events = [...all("finals.opened"), ...all("finals.streamed"), ...all("finals.closed")];
-  const streams: Stream[] = [];
-  const open = new Map<string, Stream>();
-  for (const event of events.sort((a, b) => a.seq - b.seq)) {
-    let stream = open.get(event.node);
-    if (!stream) {
-      const life = lifeOf(facts, event);
-      if (!life) continue;
-      stream = { life, lines: [] };
-      streams.push(stream);
-      open.set(event.node, stream);
-    }
-    if (event.type === "finals.opened") stream.opened = event;
-    else if (event.type === "finals.streamed") stream.lines.push(event);
-    else {
-      stream.closedAt = event.t;
-      open.delete(event.node);
-    }
-  }
-  return streams;
 }
 
 function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Violation> {
@@ -172,7 +144,7 @@ function* wrongLines(facts: Facts, { life, lines }: Stream): Iterable<Violation>
   }
 }
 
-function* gaps(facts: Facts, { life, lines, opened, closedAt }: Stream): Iterable<Violation> {
+function* gaps(facts: Facts, { life, lines, opened, closed }: Stream): Iterable<Violation> {
   if (!opened) return;
   const base = facts.blocks.get(opened.lib)?.height ?? life.views.find(({ lib }) => lib === opened.lib)?.libHeight;
   let reached = base ?? lines[0]?.height;
@@ -183,7 +155,7 @@ function* gaps(facts: Facts, { life, lines, opened, closedAt }: Stream): Iterabl
   }
   // Don't require timely lines from a node that the run didn't start, because a gateway in front of it may buffer them.
   if (facts.isAttached) return;
-  const to = Math.min(closedAt ?? facts.events.at(-1)?.t ?? 0, life.ended?.t ?? Number.POSITIVE_INFINITY);
+  const to = Math.min(closed?.t ?? facts.events.at(-1)?.t ?? 0, life.ended?.t ?? Number.POSITIVE_INFINITY);
   const due = life.views.filter(({ t }) => runningMs(life, { from: t, to }) >= STREAMED_WITHIN_MS);
   const streamed = reached;
   const first = due.find(({ libHeight }) => (libHeight ?? 0) > streamed);
