@@ -596,7 +596,8 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
       },
       {
         kinds: ["unlocked-note-unusable"],
-        meaning: "A node's wallet kept refusing to pay with a note whose lock had ended.",
+        meaning:
+          "A node's wallet paid with another note, but kept refusing to pay with one whose lock had ended. A block then spent that note.",
       },
       {
         kinds: ["mempool-lost"],

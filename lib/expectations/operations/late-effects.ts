@@ -24,7 +24,9 @@ export function lateEffects(evidence: Evidence, window: Window, timeline: Timeli
   const claims = events.filter((event) => event.type === "operation.claimed");
   const attempts = [...Map.groupBy(claims, ({ n }) => n).values()].filter(({ length }) => length >= FAIR_CLAIMS);
   return [
-    ...events.filter((event) => event.type === "operation.unfunded").flatMap((event) => stillLocked(event, timeline)),
+    ...events
+      .filter((event) => event.type === "operation.unfunded")
+      .flatMap((event) => stillLocked(evidence, timeline, event)),
     ...attempts.flatMap((own) => [
       ...lostRewards(evidence, window, own),
       ...lostClaims(evidence, window, timeline, own),
@@ -33,9 +35,16 @@ export function lateEffects(evidence: Evidence, window: Window, timeline: Timeli
 }
 
 function stillLocked(
-  { n, node, note, said, forMs, t }: EventOf<"operation.unfunded">,
+  { events }: Evidence,
   timeline: Timeline,
+  { n, node, note, said, forMs, seq, t }: EventOf<"operation.unfunded">,
 ): Violation[] {
+  // The operation spends the note next. Only a block with that transfer proves that the lock had ended.
+  const spending = events
+    .filter((event) => event.type === "operation.made")
+    .find((made) => made.n === n && made.seq > seq);
+  const blocks = [...foldChain(events).blocks.values()];
+  if (!spending || !blocks.some(({ txs }) => txs.includes(spending.tx))) return [];
   if (timeline.explains("stale-state", { from: t - forMs, to: t }, node)) return [];
   const text = `${node} refused to fund a payment with note ${note} ${atTime(t)}, although its lock had ended: ${said}`;
   return [{ kind: "unlocked-note-unusable", text, node, atMs: t, fields: { action: n, note, said } }];

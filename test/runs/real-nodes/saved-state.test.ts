@@ -58,6 +58,16 @@ describe('the first trial of the search theme "saved-state"', { concurrency: 2 }
     assert.ok(found.includes("unlocked-note-unusable validator-2"), output);
   });
 
+  it("a wallet that refuses every payment isn't blamed for a lock", async (t) => {
+    const { found, events, output } = await run(t, "stops-funding");
+    const isSpending = (what: string) => what === "a transfer of a note whose lock has ended";
+    assert.ok(
+      events.some((event) => event.type === "operation.made" && isSpending(event.what)),
+      output,
+    );
+    assert.ok(!found.includes("unlocked-note-unusable validator-2"), output);
+  });
+
   // These bugs depend on the slots that the nodes win, so some runs can't show them.
   for (const [change, finding] of [
     ["forgets-epoch-bytes", "prices-differ validator-2"],

@@ -71,6 +71,7 @@ async function transfer(node: Node, request: Request) {
 async function fund(node: Node, request: Request) {
   const body = readBody(request, FUND);
   const at = ledgerAt(node, body.tip);
+  if (isChanged("stops-funding") && at.epoch > 0) throw failure(500, "Failed to receive a response from the wallet");
   const { mantle_tx, pending_transfer, ledger_inputs } = body.tx_builder;
   const { ops, proof } = pay(
     node,

@@ -27,6 +27,15 @@ function refusing(run: Recording): Recording {
 }
 const violations = (run: Recording) => judged(run).violations?.map(({ kind }) => kind) ?? [];
 
+test("a wallet's refusal to pay with an unlocked note counts only if a block then spends that note", () => {
+  const refused = () =>
+    begun()
+      .at(10_000, "operation.unfunded", { n: 0, node, note: "a", said: "no", forMs: 5_000 })
+      .at(10_000, "operation.made", { n: 0, tx: "t", role: "valid", what: "a transfer" });
+  assert.deepEqual(violations(refused().block(2, { slot: 16, txs: ["t"] })), ["unlocked-note-unusable"]);
+  assert.deepEqual(violations(refused()), []);
+});
+
 test("a later kill doesn't excuse a node that refuses a valid transaction, but its own shutdown does", () => {
   const end = { node, start: 1, expected: true, why: "as asked" };
   assert.deepEqual(violations(refusing(begun()).at(35_000, "node.ended", end)), ["valid-refused"]);

@@ -39,34 +39,56 @@ export const unlock: KindOfOperation = {
     const { tx } = await withdraw();
     // Wait until the withdrawal is final, because until then a fork could move it into a later epoch.
     const withdrawn = await action.until(({ lib }) => blockWith(feed, lib, tx.id) ?? false);
-    let looked: HeaderId | undefined;
-    await action.until(async ({ tip }) => {
-      if (tip === looked || epochOf(action, tip) <= epochOf(action, withdrawn) || !feed.isCanonical(tip)) return false;
+    const isUnlockedAt = async (tip: HeaderId) => {
+      if (epochOf(action, tip) <= epochOf(action, withdrawn) || !feed.isCanonical(tip)) return false;
       const listed = await action.node.client.declarations?.({ signal });
-      looked = tip;
       const own = listed?.find(({ providerId }) => providerId === provider.key);
       // Also stop waiting once the withdrawal's epoch has passed, so that a node that keeps the declaration for ever
       // doesn't block this operation.
       return !own || epochOf(action, tip) > (own.withdrawnEpoch ?? Infinity);
+    };
+    let looked: HeaderId | undefined;
+    await action.until(async ({ tip }) => {
+      if (tip === looked || !feed.isCanonical(tip)) return false;
+      const isUnlocked = await isUnlockedAt(tip);
+      looked = tip;
+      return isUnlocked;
     });
-    if (action.canSend("fund")) await fundWith(action, note);
+    if (action.canSend("fund")) await fundWith(action, note, isUnlockedAt);
     await action.send("a transfer of a note whose lock has ended", { inputs: [note] });
   },
 };
 
-/** Asks the node's wallet for a payment that it can fund only with this note. The payment isn't sent. */
-async function fundWith(action: ActionRun, note: OwnedNote): Promise<void> {
+/**
+ * Asks the node's wallet for a payment that it can fund only with this note. No payment is sent. A wallet has other
+ * reasons to refuse, so a refusal is recorded only if the wallet has just funded a payment from its other note, no block
+ * has arrived meanwhile, and the lock has ended on that chain.
+ */
+async function fundWith(action: ActionRun, note: OwnedNote, isUnlockedAt: (tip: HeaderId) => Promise<boolean>) {
   const { ctx, n, wallet } = action;
+  const { signal } = ctx;
   const amount = Math.ceil((note.value + action.note.value) / 2);
+  const fund = (value: number) => action.client.fund?.(wallet.key, gift(action, value), signal);
+  const tipNow = async () => (await action.node.client.info({ signal })).tip;
   const since = ctx.clock.now();
-  for (let left = ATTEMPTS; left > 0; left--) {
-    const reply = await action.client.fund?.(wallet.key, gift(action, amount), ctx.signal);
+  for (let left = ATTEMPTS - 1; left > 0; left--) {
+    const reply = await fund(amount);
     if (!reply || "tx" in reply) return;
-    if (left > 1) await afterBlocks(action, PAUSE_BLOCKS);
-    else {
+    await afterBlocks(action, PAUSE_BLOCKS);
+  }
+  // The wallet reserves the notes of a payment, so it can fund the small one only once.
+  const small = await fund(1);
+  if (!small || "refusal" in small || small.inputs.some(({ id }) => id === note.id)) return;
+  for (let left = ATTEMPTS; left > 0; left--) {
+    const tip = await action.until((view) => view.tip);
+    const [before, reply, isUnlocked] = [await tipNow(), await fund(amount), await isUnlockedAt(tip)];
+    if (!reply || "tx" in reply) return;
+    if (isUnlocked && before === tip && (await tipNow()) === tip) {
       const refused = { node: action.node.planned.name, said: reply.refusal, forMs: ctx.clock.now() - since };
       ctx.events.emit("operation.unfunded", { n, note: note.id, ...refused });
+      return;
     }
+    await ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, signal);
   }
 }
 
