@@ -25,6 +25,8 @@ export type Act =
       readonly outputs: readonly Output[];
       /** The wallet that sends the transfer. It signs if there are no inputs. */
       readonly author?: NotePublicKey;
+      /** Makes the transfer invalid: it gets no proof, or a message's kind of proof by this key. */
+      readonly wrongProof?: "none" | Signer;
     }
   | {
       readonly type: "message";
@@ -62,8 +64,10 @@ export type Act =
       readonly note: OwnedNote;
       readonly provider: Signer;
       readonly at: RunningNode["bound"];
-      /** Set on a withdrawal whose declaration was never made. */
-      readonly isUndeclared?: true;
+      /** The provider's ZK key, which signs too. By default, it is the key of the note. */
+      readonly zkId?: NotePublicKey;
+      /** The nonce of a withdrawal whose declaration no node lists. Without it, the node is asked for the nonce. */
+      readonly nonce?: number;
     };
 
 /** The optional features of a chain. Every chain has transfers and messages. */
@@ -74,13 +78,17 @@ export type ChainFeature =
   /** A channel holds the deposited notes themselves, rather than just a balance. */
   | "channel-notes"
   | "declarations"
+  /** No two declarations share a provider or a ZK key. */
+  | "unique-providers"
+  /** The withdrawal of a declaration names the locked note. */
+  | "withdrawal-notes"
   /** A node can choose the input notes for a client's payment. */
   | "funding"
   /** A node has a wallet, and claims rewards. */
   | "node-wallet"
   /** A mempool keeps a transaction that spends a note which the node doesn't know yet. */
   | "any-order"
-  /** A client can write a transaction that exceeds the limits. */
+  /** A client can write a transaction that exceeds the limits, or whose proofs don't fit its operations. */
   | "excess";
 
 export interface ChainLimits {
@@ -103,6 +111,8 @@ export interface BuiltTx {
   binary?(): Uint8Array;
   /** The number of proofs that the node made for this transaction. */
   readonly proofs?: number;
+  /** Set if the proofs don't fit the operations on purpose. A node may then be unable to read the transaction. */
+  readonly hasWrongProof?: true;
   /** Returns a note that one of the transaction's operations creates or releases. Each call computes a hash. */
   noteOf(act: number, output: number): OwnedNote;
 }

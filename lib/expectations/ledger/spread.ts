@@ -63,7 +63,11 @@ async function stuckOn(
     if (listed.length === 0) return [];
     // Skip transactions that are in some block: nodes remove those from their mempools, and no longer pass them on.
     const inBlocks = new Set(recorded.flatMap((event) => (event.type === "block.seen" ? event.txs : [])));
-    const txs = listed.filter((tx) => !inBlocks.has(tx)).slice(0, MOST.txs);
+    // A leader drops an invalid transaction, but the other nodes keep it until they lead.
+    const wrong = new Set(
+      recorded.flatMap((event) => (event.type === "operation.made" && event.role === "wrong" ? event.tx : [])),
+    );
+    const txs = listed.filter((tx) => !inBlocks.has(tx) && !wrong.has(tx)).slice(0, MOST.txs);
     const found: Stuck[] = [];
     for (const { client, planned } of txs.length > 0 ? peers.slice(0, MOST.peers) : []) {
       const statuses = await client.txStatus(txs, options);

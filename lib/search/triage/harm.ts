@@ -47,6 +47,11 @@ const FLAWS_OF_FORM: readonly string[] = [
   "unknown-parent",
   "unknown-channel",
   "unknown-declaration",
+  "out-of-turn",
+  "provider-twice",
+  "zk-id-twice",
+  "withdrawn-twice",
+  "stale-nonce",
 ] satisfies Flaw[];
 const FATAL_REQUEST = ["exit-on-request", "silent-after-request"];
 const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];

@@ -17,6 +17,7 @@ export default scenario("forms")
   .build();
 `;
 const ADVANCE = ".steps(({ nodes, expect }) => expect(nodes).toAdvance(6))";
+const OF_DECLARATIONS = ["declarations", "unique-providers", "withdrawal-notes"];
 const TWO = "validators(2).stake(0, 1_000_000)";
 
 async function run(
@@ -166,7 +167,8 @@ describe("operations on other builds", { concurrency: 3 }, () => {
   it("the chain rejects each invalid transaction and includes its valid counterpart, and a reward claim may come too early", async (t) => {
     // A wallet can declare a service only once. Wallet 7 does so before the workloads start, and another wallet does so
     // for the last invalid transaction.
-    const walletOf = (flaw: Flaw, i: number) => (FLAW_KINDS[flaw].needs === "declarations" ? 1 + (i % 6) : i % 8);
+    const declares = (flaw: Flaw) => OF_DECLARATIONS.includes(FLAW_KINDS[flaw].needs ?? "");
+    const walletOf = (flaw: Flaw, i: number) => (declares(flaw) ? 1 + (i % 6) : i % 8);
     const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${walletOf(flaw, i)}, at: "1s" })`);
     // The last service declaration is sent after all invalid transactions, so its appearance shows that the list is
     // done.
@@ -181,6 +183,76 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.deepEqual([operations?.outcome, operations?.figures["wrong"]], ["passed", wrong.length], output);
     assert.equal(new Set(wrong.map(({ flaw }) => flaw)).size, FLAWS.length);
     assert.ok(events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
+  });
+
+  /** Sends each flaw from a wallet of its own. Returns the flaws that blocks included, and those that weren't sent. */
+  async function fateOf(t: TestContext, flaws: readonly Flaw[], env: Readonly<Record<string, string>>) {
+    // Some flaws borrow the key of the first wallet that hasn't declared, so they start one after another.
+    const calls = flaws.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${6 - i}, at: "${1 + 4 * i}s" })`);
+    const source = scenarioWith(`.operationsWith((o) => o.${calls.join(".")}).withRunDuration("30s").seed("1")`);
+    const { operations, events, output } = await run(t, env, source, STEADY_CLOCK);
+    const sent = events.flatMap((event) => (event.type === "operation.made" && event.flaw) || []);
+    const included = operations?.violations?.filter(({ kind }) => kind === "wrong-included") ?? [];
+    return {
+      output,
+      included: flaws.filter((flaw) => included.some(({ fields }) => fields["flaw"] === flaw)),
+      unsent: flaws.filter((flaw) => !sent.includes(flaw)),
+    };
+  }
+
+  // A second mistake in one of these transactions would keep it out of the chain.
+  for (const rules of [
+    {
+      "zk-id-twice": "DuplicateZkId",
+      "declared-foreign-note": "InvalidZkSignature",
+      "foreign-withdrawal": "InvalidZkSignature",
+      "withdrawn-twice": "DeclarationWithdrawn",
+      "locked-deposit": "LockedNote",
+      "out-of-turn": "UnauthorizedSigner",
+    },
+    {
+      "provider-twice": "DuplicateProviderId",
+      "locked-twice": "NoteAlreadyUsedForService",
+      "stale-nonce": "InvalidNonce",
+      "withdrawn-other-note": "InvalidLockedNote",
+    },
+    {
+      "input-in-two-transfers": "SpentInTransaction",
+      "missing-proof": "InvalidProof",
+      "wrong-proof-type": "InvalidProof",
+    },
+  ] satisfies Partial<Record<Flaw, string>>[]) {
+    const flaws = Object.keys(rules) as Flaw[];
+    it(`a node that lacks the rule for one of these flaws is caught: ${flaws.join(", ")}`, async (t) => {
+      const STAND_IN_CHANGE = `skips-rules ${Object.values(rules).join(" ")}`;
+      const { included, output } = await fateOf(t, flaws, { STAND_IN_CHANGE });
+      assert.deepEqual(included, flaws, output);
+    });
+  }
+
+  for (const [STAND_IN_VERSION, allowed] of [
+    ["0.2.0", ["zk-id-twice", "provider-twice", "wrong-proof-type"]],
+    ["0.4.0-rc.2", ["withdrawn-other-note"]],
+  ] as const) {
+    it(`release ${STAND_IN_VERSION} gets only the flaws that it must refuse`, async (t) => {
+      const flaws = [
+        "zk-id-twice",
+        "provider-twice",
+        "withdrawn-other-note",
+        "missing-proof",
+        "wrong-proof-type",
+      ] as const;
+      const { included, unsent, output } = await fateOf(t, flaws, { STAND_IN_VERSION });
+      assert.deepEqual([included, unsent], [[], allowed], output);
+    });
+  }
+
+  it("a node isn't blamed for keeping an invalid transaction that only the leader has dropped", async (t) => {
+    const list = 'send("wrong", { flaw: "unknown-input", node: "validator-1" })';
+    const source = scenarioWith(`.operationsWith((o) => o.${list}).withRunDuration("15s").seed("1")`, TWO);
+    const { report, output } = await run(t, {}, source, STEADY_CLOCK);
+    const ledger = report.expectations.find(({ kind }) => kind === "ledger");
+    assert.deepEqual([ledger?.outcome, ledger?.warnings], ["passed", undefined], output);
   });
 
   it("by default a service declaration locks the wallet's largest note, so the ledger check catches a node that spends locked notes", async (t) => {

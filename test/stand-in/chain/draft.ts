@@ -1,3 +1,4 @@
+import { skipsRule } from "../command/formats.ts";
 import { isSince, noteField } from "../command/version.ts";
 import { hash, ZERO } from "../crypto/bytes.ts";
 import { flawOf } from "./admission.ts";
@@ -13,6 +14,11 @@ export class Invalid extends Error {}
 
 function need(condition: unknown, reason: string): asserts condition {
   if (!condition) throw new Invalid(reason);
+}
+
+/** Like `need`, for a rule that the change `skips-rules NAME...` turns off. */
+function rule(condition: boolean, reason: string): void {
+  need(condition || skipsRule(reason), reason);
 }
 
 interface State {
@@ -91,14 +97,15 @@ export class Draft {
   }
 
   private note(id: string, channel?: string): Output {
-    const note = (this.notes.has(id) ? this.notes : this.ledger.notes).get(id);
+    const isDrafted = skipsRule("SpentInTransaction") ? this.notes.get(id) : this.notes.has(id);
+    const note = (isDrafted ? this.notes : this.ledger.notes).get(id);
     need(note && note.channel === channel, "InvalidNote");
     return { value: note.value, pk: note.pk };
   }
 
   private spend(id: string, channel?: string): Output {
     const note = this.note(id, channel);
-    need(!isLocked(id, this.allProviders(), this.epoch), "LockedNote");
+    rule(!isLocked(id, this.allProviders(), this.epoch), "LockedNote");
     this.notes.set(id, undefined);
     return note;
   }
@@ -106,7 +113,7 @@ export class Draft {
   private spendOwn(ids: string[], proof: Proof): Output[] {
     const notes = ids.map((id) => this.spend(id));
     const owners = notes.map(({ pk }) => pk);
-    need(isSignedByOwners(this.id, proof, owners), "InvalidProof");
+    rule(isSignedByOwners(this.id, proof, owners), "InvalidProof");
     return notes;
   }
 
@@ -130,7 +137,7 @@ export class Draft {
     const { channel_id, parent, signer } = op.payload;
     const channel = this.channel(channel_id) ?? newChannel([signer], this.slot);
     const turn = turnAt(channel, this.slot);
-    need(channel.keys[turn.writer] === signer, "UnauthorizedSigner");
+    rule(channel.keys[turn.writer] === signer, "UnauthorizedSigner");
     need(parent === channel.message, "InvalidParent");
     this.channels.set(channel_id, { ...channel, ...turn, message: hash(payloadBytes(op)), slot: this.slot });
   }
@@ -176,24 +183,36 @@ export class Draft {
   private enlist(op: Op<32>, proof: Proof): void {
     const { provider_id, zk_id, [noteField()]: note = "" } = op.payload;
     const others = this.allProviders().filter((one) => isStanding(one, this.epoch));
-    const isSame = ({ declared }: Provider) =>
-      isSince("0.2.1")
-        ? declared.provider_id === provider_id || declared.zk_id === zk_id
-        : declarationId({ opcode: 32, payload: declared }) === declarationId(op);
-    need(!others.some(isSame), "DuplicateDeclaration");
-    need(!isLocked(note, others, this.epoch), "LockedNote");
-    need(isSignedByOwners(this.id, proof, [this.note(note).pk, zk_id]), "InvalidProof");
+    const lacks = (has: (declared: Provider["declared"]) => boolean) => !others.some(({ declared }) => has(declared));
+    need(
+      lacks((payload) => declarationId({ opcode: 32, payload }) === declarationId(op)),
+      "DuplicateDeclaration",
+    );
+    if (isSince("0.2.1")) {
+      rule(
+        lacks((declared) => declared.provider_id === provider_id),
+        "DuplicateProviderId",
+      );
+      rule(
+        lacks((declared) => declared.zk_id === zk_id),
+        "DuplicateZkId",
+      );
+    }
+    rule(!isLocked(note, others, this.epoch), "NoteAlreadyUsedForService");
+    rule(isSignedByOwners(this.id, proof, [this.note(note).pk, zk_id]), "InvalidZkSignature");
     this.providers.set(declarationId(op), newProvider(op, this.epoch));
   }
 
   private retire({ payload }: Op<33>, proof: Proof): void {
     const { declaration_id: id, nonce } = payload;
     const before = this.providers.get(id) ?? this.ledger.providers.get(id);
-    need(before?.withdraw_at === null && nonce > before.nonce, "InvalidWithdrawal");
+    need(before, "DeclarationNotFound");
+    rule(before.withdraw_at === null, "DeclarationWithdrawn");
+    rule(nonce > before.nonce, "InvalidNonce");
     const { zk_id, [noteField()]: note = "" } = before.declared;
     if (isSince("0.4.0")) need(Math.floor(nonce / 2 ** 32) === before.created, "InvalidNonce");
-    else need(payload[noteField()] === note, "InvalidLockedNote");
-    need(isSignedByOwners(this.id, proof, [this.note(note).pk, zk_id]), "InvalidProof");
+    else rule(payload[noteField()] === note, "InvalidLockedNote");
+    rule(isSignedByOwners(this.id, proof, [this.note(note).pk, zk_id]), "InvalidZkSignature");
     this.providers.set(id, { ...before, nonce, withdraw_at: this.epoch + DELAY_EPOCHS });
   }
 }

@@ -14,6 +14,9 @@ const CHANGE = process.env["STAND_IN_CHANGE"] ?? "";
 
 export const isChanged = (change: string): boolean => CHANGE === change;
 
+export const skipsRule = (name: string): boolean =>
+  CHANGE.startsWith("skips-rules ") && CHANGE.split(" ").includes(name);
+
 /** Returns the text of an answer, with the field renamed if this is its route. */
 export function renamedIn(path: string, body: string): string {
   const [kind, route, field] = CHANGE.split(" ");

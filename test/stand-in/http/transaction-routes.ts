@@ -1,8 +1,8 @@
 import { refusalOf } from "../chain/admission.ts";
 import { sizeOf } from "../chain/fees.ts";
 import { fork } from "../chain/fork.ts";
-import { KINDS } from "../chain/proofs.ts";
-import { isChanged } from "../command/formats.ts";
+import { KINDS, zkSign } from "../chain/proofs.ts";
+import { isChanged, skipsRule } from "../command/formats.ts";
 import { isSince, RECORDED, thresholdField } from "../command/version.ts";
 import { hex } from "../config/common.ts";
 import { list, optional, or, struct } from "../config/decode.ts";
@@ -18,6 +18,9 @@ function submit(node: Node, request: Request): string {
   const added = readBody(request, transaction);
   const fatal = added.proofs.length > 0 && added.ops.find(({ opcode }) => isChanged(`exits-on-opcode ${opcode}`));
   if (fatal) node.log.panic(`not implemented: opcode ${fatal.opcode}`, "core/src/mantle/ops/mod.rs:1:1");
+  // A node that doesn't read the proof of the last transfer can't tell whether it is missing or of another kind.
+  if (skipsRule("InvalidProof") && added.ops.at(-1)?.opcode === 0)
+    added.proofs[added.ops.length - 1] = { ZkSig: zkSign(added.hash, []) };
   const reason = refusalOf(added);
   if (reason) throw new Refusal(text(422, `Failed to deserialize the JSON body into the target type: ${reason}`));
   // Only release 0.2.0 lets a proof of the wrong type get this far, and then it panics.

@@ -11,7 +11,7 @@ import { quic } from "../../real/network.ts";
 import { encodeInscription, encodeLedgerTx, type JsonNote } from "../../real/transaction.ts";
 import { encodeDeclaration, idOfDeclaration } from "../declarations.ts";
 
-/** The signatures that an operation needs. */
+/** The signatures that an operation needs. Without any, it gets no proof. */
 interface Signing {
   /** The keys for which the node's wallet proves. */
   readonly owners?: readonly NotePublicKey[];
@@ -62,7 +62,9 @@ export function encodeAct(act: Act, forms = USUAL_FORMS, listed?: Listed): Encod
       // Prove ownership with one key for each input. The node accepts a proof with fewer keys into its mempool, but
       // never includes the transaction.
       const owners = act.inputs.length === 0 && act.author ? [act.author] : ownersOf(act.inputs);
-      return { opcode: 0, payload: () => payload, bytes: encodeLedgerTx(payload), owners, outputs };
+      const { wrongProof } = act;
+      const signing = wrongProof === "none" ? {} : wrongProof ? { signer: wrongProof } : { owners };
+      return { opcode: 0, payload: () => payload, bytes: encodeLedgerTx(payload), outputs, ...signing };
     }
     case "message": {
       const { channel: channel_id, inscription, signer, configured } = act;
@@ -138,11 +140,11 @@ export function encodePayOut(paid: {
 }
 
 function encodeProvider(
-  { type, note, provider, at }: Extract<Act, { provider: unknown }>,
+  { type, note, provider, at, zkId = note.pk, nonce: given = 1 }: Extract<Act, { provider: unknown }>,
   forms: ActForms,
   listed?: Listed,
 ): EncodedAct {
-  const fields = { locators: [quic(at.host, at.testingPort)] as const, provider_id: provider.key, zk_id: note.pk };
+  const fields = { locators: [quic(at.host, at.testingPort)] as const, provider_id: provider.key, zk_id: zkId };
   // Releases name the note's field differently, so send both names. A node ignores the name that it doesn't know.
   const locked = { locked_note_id: note.id, service_note_id: note.id };
   const owners = [note.pk, fields.zk_id];
@@ -151,7 +153,7 @@ function encodeProvider(
     const payload = () => ({ service_type: "BN", ...fields, ...locked });
     return { opcode: 32, payload, bytes, owners, signer: provider };
   }
-  const [id, nonce] = listed ? [listed.id, listed.nonce + 1] : [idOfDeclaration(fields), 1];
+  const [id, nonce] = listed ? [listed.id, listed.nonce + 1] : [idOfDeclaration(fields), given];
   const out = new Writer().id(id).u64(nonce);
   if (forms.retiresWithNote) out.id(note.id);
   const payload = () => ({ declaration_id: id, nonce, ...(forms.retiresWithNote && locked) });

@@ -44,7 +44,7 @@ export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations
       "node-wallet",
       "any-order",
       "excess",
-      ...(chain?.blend ? [] : (["declarations"] as const)),
+      ...(chain?.blend ? [] : (["declarations", "unique-providers", "withdrawal-notes"] as const)),
     ],
     limits: {
       inputs: INPUTS_PER_TRANSFER,
@@ -90,7 +90,7 @@ export function operationsClient(
   const slowly = (signal: AbortSignal) => ({ signal, timeoutMs: WALLET_TIMEOUT_MS });
 
   async function listedFor(act: Act, signal: AbortSignal): Promise<Listed | undefined> {
-    if (act.type !== "retire" || act.isUndeclared) return undefined;
+    if (act.type !== "retire" || act.nonce !== undefined) return undefined;
     const listed = (await client.declarations?.(slowly(signal)))?.find((one) => one.providerId === act.provider.key);
     if (listed) return listed;
     throw new CodedError("NR-NODE-STATE", `${node} doesn't list the declaration`);
@@ -102,7 +102,7 @@ export function operationsClient(
       const indexed = signatures.map((one) => ({ signature: by(one.signer), channel_key_index: one.index }));
       return { ChannelMultiSigProof: { signatures: indexed } };
     }
-    if (!owners) return { Ed25519Sig: by(must(signer, "the signer of a message")) };
+    if (!owners) return signer && { Ed25519Sig: by(signer) };
     if (owners.length === 0) {
       // A transaction without inputs is proved with the all-zero padding key. A node has that key only if this run
       // wrote its keys, so tolerate a refusal.
@@ -116,9 +116,13 @@ export function operationsClient(
   return {
     async lacks(signal) {
       const { isFree } = await probeFees(caller, signal);
-      const { hasChannelBalances } = await probeForms(caller, signal);
-      const lacking = [isFree && "fees", isFree && "funding", hasChannelBalances && "channel-notes"] as const;
-      return lacking.filter((feature) => feature !== false);
+      const { hasChannelBalances, retiresWithNote } = await probeForms(caller, signal);
+      return [
+        ...(isFree ? (["fees", "funding"] as const) : []),
+        // No request shows whether providers must be unique. The node got that rule on the same day as notes in channels.
+        ...(hasChannelBalances ? (["channel-notes", "unique-providers"] as const) : []),
+        ...(retiresWithNote ? [] : (["withdrawal-notes"] as const)),
+      ];
     },
 
     async prices(signal) {
@@ -144,7 +148,10 @@ export function operationsClient(
       const encoded = await Promise.all(acts.map(async (act) => encodeAct(act, forms, await listedFor(act, signal))));
       const id = idOfTransaction(fork, encoded);
       const ops_proofs: object[] = [];
-      for (const one of encoded) ops_proofs.push(await proofOf(one, id, signal));
+      for (const one of encoded) {
+        const proof = await proofOf(one, id, signal);
+        if (proof) ops_proofs.push(proof);
+      }
       const ops = encoded.map(({ opcode, payload }) => ({ opcode, payload: payload() }));
       const origins: string[] = [];
       return {
@@ -152,6 +159,7 @@ export function operationsClient(
         body: { mantle_tx: { ...fork, ops }, ops_proofs },
         binary: () => encodeSigned(fork.fork_digest ?? "", encoded, ops_proofs),
         proofs: encoded.filter(({ owners = [] }) => owners.length > 0).length,
+        ...(acts.some((act) => "wrongProof" in act) && { hasWrongProof: true }),
         noteOf(act, index) {
           const { bytes, outputs, released } = must(encoded[act], `operation ${act}`);
           if (released) return must(released[index], `note ${index}`);
@@ -162,10 +170,14 @@ export function operationsClient(
       };
     },
 
-    async submit({ body }, signal): Promise<TxAnswer> {
+    async submit({ body, hasWrongProof }, signal): Promise<TxAnswer> {
       const isChanging = v.is(changingSchema, body);
       const options = { signal, timeoutMs: SUBMIT_MS };
-      const answer = await (isChanging ? tolerant : caller).tryCall(LOGOS_ROUTES.submit, body, options);
+      const answer = await (isChanging || hasWrongProof ? tolerant : caller).tryCall(
+        LOGOS_ROUTES.submit,
+        body,
+        options,
+      );
       if ("value" in answer) return { type: "accepted" };
       const { status } = answer.refused;
       const text = reasonOf(answer.refused);

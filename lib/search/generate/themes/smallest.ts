@@ -228,7 +228,7 @@ const SMALLEST = new Map<Theme, Add>([
     traffic.wrongTransactions,
     inTurn(
       quick,
-      sending(8, () => FLAWS.map((flaw) => ({ kind: "wrong", flaw }))),
+      sending(7, () => FLAWS.map((flaw) => ({ kind: "wrong", flaw }))),
     ),
   ],
   [traffic.oddRequests, inTurn(quick, usual(traffic.oddRequests))],

@@ -47,6 +47,10 @@ const TABLE = {
   "overflowing-outputs": { needs: "excess", words: "has outputs whose sum only fits after an overflow" },
   "no-fee": { needs: "fees", words: "pays no fee" },
   "overspend-in-first": { needs: "fees", words: "has two transfers, of which the first pays more than it spends" },
+  "input-in-two-transfers": { needs: "fees", words: "has two transfers with the same input" },
+  "missing-proof": { needs: "excess", mustRefuse, words: "has no proof for its last operation" },
+  // Release 0.2.0, the last without fees, panics on this flaw. That would leave all later flaws untested.
+  "wrong-proof-type": { needs: "fees", words: "has a transfer with the kind of proof that messages have" },
   "too-many-outputs": { needs: "excess", mustRefuse, words: "has one output too many" },
   "too-many-messages": { needs: "excess", mustRefuse, words: "has one operation too many" },
   "message-too-long": { needs: "excess", mustRefuse, words: "has a message which is one byte too long" },
@@ -58,6 +62,7 @@ const TABLE = {
     words: "lets a channel's notes move without a signature",
   },
   "no-keys": { needs: "channels", mustRefuse, words: "gives a channel no keys" },
+  "out-of-turn": { needs: "channels", words: "has a message by a key of the channel whose turn it isn't" },
   "too-few-signatures": { ...OF_SIGNATURES, words: "has one signature too few" },
   "too-many-signatures": { ...OF_SIGNATURES, words: "has one signature too many" },
   "former-keys": { ...OF_SIGNATURES, words: "is signed by a key which the channel no longer has" },
@@ -79,6 +84,19 @@ const TABLE = {
   "forged-declaration": { needs: "declarations", mustRefuse, words: "has a declaration with a forged signature" },
   "declared-unknown-note": { needs: "declarations", words: "locks a note which doesn't exist" },
   "declared-deposit": { setUp: DEPOSITING, needs: "declarations", words: "locks a note which is in a channel" },
+  "declared-foreign-note": { needs: "declarations", words: "locks a note without the signature of its owner" },
+  "locked-twice": { needs: "declarations", words: "locks one note for two providers" },
+  "provider-twice": { needs: "unique-providers", words: "declares one provider with two ZK keys" },
+  "zk-id-twice": { needs: "unique-providers", words: "declares two providers with one ZK key" },
+  "locked-deposit": { setUp: "open a channel", needs: "declarations", words: "locks a note, and deposits it" },
+  "withdrawn-twice": { needs: "declarations", words: "withdraws a declaration twice" },
+  "stale-nonce": { needs: "declarations", words: "withdraws a declaration without raising its nonce" },
+  "foreign-withdrawal": {
+    needs: "declarations",
+    words: "withdraws a declaration without the signature of its note's owner",
+  },
+  "withdrawn-other-note": { needs: "withdrawal-notes", words: "withdraws a declaration, but names another note" },
+  // This flaw comes last, because it uses up the wallet's only declaration.
   "locked-input": {
     setUp: "declare a provider",
     needs: "declarations",

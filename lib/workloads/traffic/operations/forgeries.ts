@@ -2,7 +2,8 @@
 
 import { hexToBytes } from "../../../core/bytes.ts";
 import { must } from "../../../core/errors.ts";
-import { signerOf } from "../../../model/chain/keys.ts";
+import { type Signer, signerOf } from "../../../model/chain/keys.ts";
+import type { NotePublicKey } from "../../../model/chain/types.ts";
 import type { Output, OwnedNote } from "../../../model/node/ledger.ts";
 import type { Act, ChannelSignature } from "../../../model/operations.ts";
 import { Abandoned, type ActionRun, type Order, times } from "./action-run.ts";
@@ -132,21 +133,51 @@ const withOutputs =
  */
 const twoOfThree = async (action: ActionRun) => configure(action, await openChannel(action, false), 3, 2);
 
-/**
- * Returns a valid declaration of a provider. The wallet must not have declared before, or a deliberately invalid
- * variant of it would have a second defect.
- */
-async function declaring(action: ActionRun) {
+/** Builds a message and the transfer that pays for it. The transfer has a wrong proof. */
+const misproved =
+  (proofOf: (action: ActionRun) => "none" | Signer): Forge =>
+  async (action) => {
+    const right = { acts: [action.opening(8)] };
+    const { acts, twin } = await forgery(action, right, right);
+    return { acts: acts.map((act) => (act.type === "transfer" ? { ...act, wrongProof: proofOf(action) } : act)), twin };
+  };
+
+type Declaration = Extract<Act, { provider: unknown }>;
+
+/** Returns two valid declarations, but for their common ZK key. The wallet must not have declared before. */
+async function declaring(action: ActionRun): Promise<readonly [Declaration, Declaration]> {
   if (action.wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
-  const note = must((await ownNotes(action, 1, 2))[0], "a note");
-  return { type: "declare", note, provider: signerOf(hexToBytes(note.id)), at: action.node.bound } as const;
+  const notes = await ownNotes(action, 2, 2);
+  const declaration = (index: number): Declaration => {
+    const note = must(notes[index], "a note");
+    return { type: "declare", note, provider: signerOf(hexToBytes(note.id)), at: action.node.bound };
+  };
+  return [declaration(0), declaration(1)];
 }
 
-/** Builds an invalid declaration of a provider. No valid copy is sent, because a wallet can declare only once. */
+/**
+ * Builds invalid transactions with declarations. Each makes the declaration that its flaw needs, so it is invalid in
+ * every state of the ledger. It has no valid twin, which would use up the wallet's only declaration.
+ */
 const misdeclared =
-  (spoil: (right: Awaited<ReturnType<typeof declaring>>, action: ActionRun) => Promise<Act>): Forge =>
-  async (action) =>
-    forgery(action, { acts: [await spoil(await declaring(action), action)] }, null);
+  (spoil: (first: Declaration, second: Declaration, action: ActionRun) => Promise<Act[][]>): Forge =>
+  async (action) => {
+    const wrongs = await spoil(...(await declaring(action)), action);
+    return await Promise.all(wrongs.map((acts) => forgery(action, { acts }, null)));
+  };
+
+/** Returns the key of another wallet that has no declaration, which would be a second flaw. */
+async function undeclaredKey({ ctx, node, others }: ActionRun): Promise<NotePublicKey> {
+  const listed = (await node.client.declarations?.({ signal: ctx.signal })) ?? [];
+  const free = others.find((key) => !listed.some(({ zkId }) => zkId === key));
+  if (free === undefined) throw new Abandoned("all other wallets have declared a provider");
+  return free;
+}
+
+/** Returns the withdrawal of a declaration that the same transaction makes. */
+function retiring(declared: Declaration, nonce = 1, note = declared.note): Act {
+  return { ...declared, type: "retire", zkId: declared.note.pk, nonce, note };
+}
 
 /** Two values that add up to 2^64 + `rest`. Each is exact as a JavaScript number, and JSON prints all its digits. */
 const OVERFLOW = { values: [1e19, 8_446_744_073_709_568_000], rest: 16_384 };
@@ -218,6 +249,13 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     const paying = (value: number) => ({ acts: [{ type: "transfer", inputs, outputs: [{ value, pk }] } as const] });
     return await forgery(action, paying(action.note.value), paying(1));
   },
+  async "input-in-two-transfers"(action) {
+    const inputs = await ownNotes(action, 1, 2);
+    const acts = [{ type: "transfer", inputs, outputs: [{ value: 2, pk: action.unknownId() }] } as const];
+    return await forgery(action, { acts, inputs }, { acts });
+  },
+  "missing-proof": misproved(() => "none"),
+  "wrong-proof-type": misproved((action) => action.newSigner()),
   // The change adds one output, so the invalid transaction is one output above the limit and its valid copy is exactly
   // at the limit.
   "too-many-outputs"(action) {
@@ -234,6 +272,16 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
   "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
   "no-keys": configuring({ keys: [] }),
+  // The configuration sets no turns, so only its first key may ever write.
+  async "out-of-turn"(action) {
+    const first = action.opening(8);
+    await action.send("the first message of a channel", { acts: [first] });
+    const opened = { channel: first.channel, signers: [first.signer], threshold: 1, transferThreshold: 1 };
+    const { signers, configured } = await configure(action, opened, 2, 1);
+    const next = { ...first, parent: action.chain.tipAfter(first), configured };
+    const by = (index: number) => ({ acts: [{ ...next, signer: must(signers[index], "a key") }] });
+    return await forgery(action, by(1), by(0));
+  },
   // Test both a missing list of signatures and one signature too few, because they reach different code in the node.
   // For a reconfiguration, one too few would meet the new threshold, but not the current one, which is the one that
   // counts.
@@ -296,23 +344,44 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   // Send no valid copy. That would need a real declaration, and a wallet's key can declare only once.
   async "unknown-declaration"(action) {
     const note = must((await ownNotes(action, 1, 2))[0], "a note");
-    const declared = { note, provider: action.newSigner(), at: action.node.bound };
-    return await forgery(action, { acts: [{ type: "retire", ...declared, isUndeclared: true }] }, null);
+    const undeclared = { type: "declare", note, provider: action.newSigner(), at: action.node.bound } as const;
+    return await forgery(action, { acts: [retiring(undeclared)] }, null);
   },
-  "forged-declaration": misdeclared(async (right, action) => {
+  "forged-declaration": misdeclared(async (right, _second, action) => {
     const forger = action.newSigner();
-    return { ...right, provider: { key: right.provider.key, sign: (bytes) => forger.sign(bytes) } };
+    return [[{ ...right, provider: { key: right.provider.key, sign: (bytes) => forger.sign(bytes) } }]];
   }),
-  "declared-unknown-note": misdeclared(async (right, action) => ({
-    ...right,
-    note: { ...right.note, id: action.unknownId() },
-  })),
-  "declared-deposit": misdeclared(async (right, action) => ({
-    ...right,
-    note: must((await otherChannelsNotes(action))[0], "a note"),
-  })),
+  "declared-unknown-note": misdeclared(async (right, _second, action) => [
+    [{ ...right, note: { ...right.note, id: action.unknownId() } }],
+  ]),
+  "declared-deposit": misdeclared(async (right, _second, action) => [
+    [{ ...right, note: must((await otherChannelsNotes(action))[0], "a note") }],
+  ]),
+  "declared-foreign-note": misdeclared(async (right, _second, action) => [
+    [{ ...right, note: { ...right.note, pk: await undeclaredKey(action) } }],
+  ]),
+  "locked-twice": misdeclared(async (first, second, action) => [
+    [first, { ...second, note: first.note, zkId: await undeclaredKey(action) }],
+  ]),
+  "provider-twice": misdeclared(async (first, second, action) => [
+    [first, { ...second, provider: first.provider, zkId: await undeclaredKey(action) }],
+  ]),
+  "zk-id-twice": misdeclared(async (first, second) => [[first, second]]),
+  "locked-deposit": misdeclared(async (right, _second, action) => [
+    [right, { type: "deposit", channel: (await openChannel(action, false)).channel, inputs: [right.note] }],
+  ]),
+  "withdrawn-twice": misdeclared(async (right) => [[right, retiring(right), retiring(right, 2)]]),
+  "stale-nonce": misdeclared(async (right) => [[right, retiring(right, 0)]]),
+  "foreign-withdrawal": misdeclared(async (right, _second, { random, others }) => [
+    [right, retiring(right, 1, { ...right.note, pk: random.pick(others) })],
+  ]),
+  // A node checks separately that the note is locked, and that this declaration has locked it.
+  "withdrawn-other-note": misdeclared(async (first, second, action) => [
+    [first, retiring(first, 1, second.note)],
+    [first, { ...second, zkId: await undeclaredKey(action) }, retiring(first, 1, second.note)],
+  ]),
   async "locked-input"(action) {
-    const declared = await declaring(action);
+    const [declared] = await declaring(action);
     action.wallet.hasDeclared = true;
     await action.send("a declaration", { acts: [declared] });
     return await forgery(action, { inputs: [declared.note] }, ownInput(action));

@@ -50,6 +50,8 @@ class SentLog {
 }
 
 const isOfChannels = (feature: ChainFeature | null) => feature === "channels" || feature === "channel-notes";
+const isOfDeclarations = (feature: ChainFeature | null) =>
+  feature === "unique-providers" || feature === "withdrawal-notes";
 
 /** The wallets of the workload `operations`, and what they can send to this build. */
 export class OperationWallets {
@@ -122,6 +124,7 @@ export class OperationWallets {
     ];
     // Probe all channel operations if one is needed, because they depend on each other.
     if (needed.some(isOfChannels)) needed.push(...this.#features.filter(isOfChannels));
+    if (needed.some(isOfDeclarations)) needed.push("declarations");
     const nodes = ctx.cluster.running();
     const taken = new Map<Probed, boolean>();
     const provider = this.all.findLast(({ hasDeclared }) => !hasDeclared);
