@@ -30,7 +30,7 @@ type Tried = EventOf<"peer.tried">;
 /** Expects that nodes refuse the test peer's invalid messages, and still accept valid blocks. */
 export const testPeer: BuiltInExpectation<typeof noOptions> = {
   kind: TEST_PEER,
-  rule: "no node takes an invalid block or one that no node made, and each node still takes valid blocks",
+  rule: "no node takes an invalid block or one that no node made, and each node still takes and serves valid blocks",
   options: noOptions,
   comes: "with-workload",
   needsChain: true,
@@ -127,7 +127,7 @@ function withoutHidden(all: readonly Tried[]): readonly Tried[] {
   );
 }
 
-function violationOf({ node, case: name, by, outcome, said, block, n, since, t }: Tried): Violation {
+function violationOf({ node, case: name, by, outcome, said, block, defect, n, since, t }: Tried): Violation {
   // The name may be unknown, because a stored run can have a test case that this version lacks.
   const kind = Object.hasOwn(CASE_KINDS, name) ? CASE_KINDS[name as PeerCase] : undefined;
   // Name the way of delivery only for a case with a block. The text of any other case already says that it is a
@@ -139,7 +139,7 @@ function violationOf({ node, case: name, by, outcome, said, block, n, since, t }
     node,
     atMs: t,
     ...(outcome === "true-block-refused" && { lateSinceMs: since }),
-    fields: { case: name, by, block: block ?? null, ...(n !== undefined && { action: n }) },
+    fields: { case: name, by, block: block ?? null, ...(defect && { defect }), ...(n !== undefined && { action: n }) },
   };
 }
 

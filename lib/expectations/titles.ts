@@ -306,6 +306,7 @@ const OF_PEER = {
   "true-block-refused": (fields) => `a node doesn't take a true block (${fields["case"] ?? "after invalid ones"})`,
   "rule-skipped": (fields) => `a node overlooks the flaw of a block (${fields["case"]})`,
   "limit-ignored": (fields) => `a node ignores a limit of downloads (${fields["case"]})`,
+  "download-wrong": (fields) => `a node serves a download of blocks wrongly (${fields["case"]})`,
   "foreign-block": "a node has a block that no node of the run made",
   "memory-grew": "a node's memory use grows with invalid blocks",
 } satisfies Titles;

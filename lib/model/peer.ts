@@ -37,10 +37,14 @@ export interface DownloadAnswer {
  */
 export type AnswerFate = "unasked" | "sending" | "sent" | "overread";
 
+/** The mistakes that a node can make when it serves a download. */
+export const DOWNLOAD_DEFECTS = ["refused", "omitted", "misordered", "repeated", "final-repeated", "foreign"] as const;
+export type DownloadDefect = (typeof DOWNLOAD_DEFECTS)[number];
+
 /** A connection from the test peer to one node. Each call rejects with NR-PEER-LINK if the node doesn't take part. */
 export interface PeerLink {
   publish(topic: "blocks" | "transactions", message: Hex): Promise<void>;
-  /** Asks for the blocks that lead from the first known one to `want`. Returns null if the node refuses. */
+  /** Asks for the blocks that lead from a known one to `want`, or their first batch. Returns null if the node refuses. */
   download(want: HeaderId, known: readonly HeaderId[]): Promise<readonly Hex[] | null>;
   prepare(answer: DownloadAnswer): Promise<void>;
   fateOf(want: HeaderId): Promise<AnswerFate>;

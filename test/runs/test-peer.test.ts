@@ -32,7 +32,7 @@ test(
     const { code, stdout } = await nomosRun(t, ["run", "table.scenario.ts", "--clock", "fast", "--seed", "1"], { cwd });
     assert.equal(code, 0, stdout);
     const { expectations } = readReport(latestRun(cwd));
-    assert.equal(expectations.find(({ kind }) => kind === "test-peer")?.summary, "33 of 33 offers tested");
+    assert.equal(expectations.find(({ kind }) => kind === "test-peer")?.summary, "36 of 36 offers tested");
     assert.deepEqual(markedProcesses(basename(latestRun(cwd))), []);
   },
 );

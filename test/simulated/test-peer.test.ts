@@ -33,7 +33,7 @@ test("healthy nodes pass every test peer case, and keep one chain while the sour
   const star = pair().topologyWith((t) => t.validators(3).stake(2, 5_000));
   const run = await simulate(table(star).withRunDuration("150s").build(), { seed: "table" });
   assertPassed(run);
-  assert.equal(judged(run)?.summary, "33 of 33 offers tested");
+  assert.equal(judged(run)?.summary, "36 of 36 offers tested");
   const proofs = run.events.filter((event) => event.type === "peer.proved");
   assert.deepEqual(
     proofs.map(({ by, isTaken, isLast }) => [by, isTaken, isLast]),
@@ -92,6 +92,61 @@ const offering = (network: ScenarioBuilder, name: PeerCase) =>
     .testPeerWith((peer) => peer.send(name))
     .withRunDuration("60s")
     .build();
+
+type Blocks = Extract<Message, { type: "sync-reply" }>["blocks"];
+
+/** Returns the options of a run in which a node changes its answers of several blocks to the test peer. */
+function serving(change: (blocks: Blocks) => Blocks) {
+  const begin = ({ network: { guests } }: SimulatedCluster) => {
+    const set = guests.set.bind(guests);
+    const changed = (message: Message) =>
+      message.type === "sync-reply" && message.blocks.length > 2
+        ? { ...message, blocks: change(message.blocks) }
+        : message;
+    guests.set = (peer, take) => set(peer, take && ((message) => take(changed(message))));
+  };
+  return { seed: "serving", begin };
+}
+
+for (const [mistake, defect, change] of [
+  ["leaves out its first block", "omitted", (blocks) => blocks.slice(1)],
+  ["leaves out a block in the middle", "omitted", (blocks) => blocks.toSpliced(1, 1)],
+  ["repeats a block", "repeated", (blocks) => [...blocks.slice(0, 1), ...blocks]],
+  ["reverses its blocks", "misordered", (blocks) => blocks.toReversed()],
+  ["has no blocks", "refused", () => []],
+] as const satisfies [string, string, (blocks: Blocks) => Blocks][]) {
+  test(`a node fails if a download that it serves ${mistake}`, async () => {
+    const run = await simulate(offering(pair(), "request-final-blocks"), serving(change));
+    assert.deepEqual(
+      judged(run)?.violations?.map(({ kind, fields }) => [kind, fields["defect"]]),
+      [["download-wrong", defect]],
+    );
+  });
+}
+
+test("the test peer asks for one batch after another, and finds a block that only a later batch lacks", async () => {
+  const plan = pair().testPeerWith((peer) => peer.send("request-whole-chain", { at: "20s" }));
+  const whole = plan.withRunDuration("60s").build();
+  assertPassed(
+    await simulate(
+      whole,
+      serving((blocks) => blocks.slice(0, 3)),
+    ),
+  );
+  let batches = 0;
+  const run = await simulate(
+    whole,
+    serving((blocks) => blocks.slice(batches++ === 0 ? 0 : 1, 3)),
+  );
+  assert.match(judged(run)?.summary ?? "", /left out block 4 of \d+/);
+});
+
+test("a download of final blocks counts as untested if no block can become final soon", async () => {
+  const slow = pair().topologyWith((t) => t.securityParam(100));
+  const [tried] = triedIn(await simulate(offering(slow, "request-final-blocks"), { seed: "slow" }));
+  assert.equal(tried?.outcome, "untested");
+  assert.match(tried.said, /smaller securityParam/);
+});
 
 test("a node doesn't pass if its link to the test peer falls silent after the last case", async () => {
   let isOver = false;

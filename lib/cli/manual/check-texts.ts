@@ -674,6 +674,11 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
       },
       { kinds: ["limit-ignored"], meaning: "A node read a message that is too long, or served an invalid request." },
       {
+        kinds: ["download-wrong"],
+        meaning:
+          "A node refused a valid request for blocks of its chain, or its answer omitted, repeated or misordered blocks.",
+      },
+      {
         kinds: ["foreign-block"],
         meaning:
           "A node has a block whose header shows that none of the run's nodes made it. With `logos` nodes, only the first two epochs are checked.",

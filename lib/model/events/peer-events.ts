@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { WAYS } from "../peer.ts";
+import { DOWNLOAD_DEFECTS, WAYS } from "../peer.ts";
 
 const id = v.string();
 const way = v.picklist(WAYS);
@@ -40,7 +40,10 @@ export const PEER_EVENTS = {
       "true-block-refused",
       "rule-skipped",
       "limit-ignored",
+      "download-wrong",
     ]),
+    /** The node's mistake, if the outcome is `download-wrong`. */
+    defect: v.optional(v.picklist(DOWNLOAD_DEFECTS)),
     said: v.string(),
     /** The invalid block, if the case has one. A damaged copy has the same id as the original block. */
     block: v.optional(id),

@@ -70,6 +70,15 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
+    // The node joins the final blocks of its database to the path from its last final block, and both have that block.
+    id: "final-block-served-twice",
+    title: "a download that begins below the node's last final block has that block twice",
+    expectation: "test-peer",
+    kind: "download-wrong",
+    where: { defect: "final-repeated" },
+    confirmedIn: AUGUST_2026,
+  },
+  {
     id: "uncle-after-restart",
     title: "a restarted node refuses a stored block whose uncle branches off below its last final block",
     expectation: "chain-rules",

@@ -72,6 +72,14 @@ export class PeerEnd {
     return hasBlock(this.#ctx, this.name, id);
   }
 
+  outline(id: HeaderId): Promise<BlockOutline | null> {
+    return clientOf(this.#ctx, this.name).outline(id, { signal: this.#ctx.signal });
+  }
+
+  async lastFinal(): Promise<HeaderId> {
+    return (await clientOf(this.#ctx, this.name).info({ signal: this.#ctx.signal })).lib;
+  }
+
   async forkDigest(): Promise<string | undefined> {
     return await clientOf(this.#ctx, this.name).forkDigest?.({ signal: this.#ctx.signal });
   }
@@ -90,9 +98,7 @@ export class PeerEnd {
 
   /** Returns true if the node's last final block is in this slot or a later one. */
   async isFinal(slot: number): Promise<boolean> {
-    const { signal } = this.#ctx;
-    const client = clientOf(this.#ctx, this.name);
-    const last = await client.outline((await client.info({ signal })).lib, { signal });
+    const last = await this.outline(await this.lastFinal());
     return last !== null && last.slot >= slot;
   }
 

@@ -1,6 +1,7 @@
 /** The table of the test peer's cases. */
 
 import { type Damage, type ForgedFlaw, type PeerLimit, type PeerRules, WAYS, type Way } from "../../model/peer.ts";
+import { afterFinalBlocks, afterRecentBlocks, wholeChain } from "./serving.ts";
 import { damaged, damagedBeforeChild, type Fault, forged, requested, type Trial, troubled } from "./trials.ts";
 
 interface KindOfCase {
@@ -39,6 +40,13 @@ const request = (that: string, known: Parameters<typeof requested>[0]): KindOfCa
   rule: "a request names at most five further known blocks, and each only once",
   ways: ({ limits }) => (limits.includes("known-blocks") ? ["download"] : []),
   run: requested(known),
+});
+
+const served = (blocks: string, run: Trial): KindOfCase => ({
+  words: `a request for ${blocks}`,
+  rule: "a download has each block after the newest known one, once and in order",
+  ways: () => ["download"],
+  run,
 });
 
 const PROOF = "the proof shows that the block's signer has won the slot";
@@ -132,6 +140,10 @@ const TABLE = {
     ways: () => ["gossip"],
     run: damagedBeforeChild,
   },
+  // These cases come last, because they need a chain with final blocks.
+  "request-recent-blocks": served("blocks that aren't final", afterRecentBlocks),
+  "request-final-blocks": served("the blocks after an old final block", afterFinalBlocks),
+  "request-whole-chain": served("the whole chain", wholeChain),
 } satisfies Record<string, KindOfCase>;
 
 /** The name of a case of the test peer. */

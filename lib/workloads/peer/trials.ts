@@ -23,7 +23,7 @@ export interface Bench {
   join(): Promise<PeerLink>;
 }
 
-export type Result = Pick<EventData<"peer.tried">, "outcome" | "said" | "block" | "isCopy" | "isFromLog">;
+export type Result = Pick<EventData<"peer.tried">, "outcome" | "said" | "block" | "isCopy" | "isFromLog" | "defect">;
 export type Trial = (bench: Bench, by: Way) => Promise<Result>;
 
 /** A line appears in a node's log within this time. */

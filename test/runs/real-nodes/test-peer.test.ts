@@ -14,14 +14,14 @@ export default scenario("table")
   .testPeerWith((peer) => peer)
   .withRunDuration("120s")
   .build();`;
-const WITHOUT_VERSION = "48 of 48 offers tested; unknown-version doesn't apply to this build";
+const WITHOUT_VERSION = "51 of 51 offers tested; unknown-version doesn't apply to this build";
 
 for (const [version, summary] of variants({
   usual: [
     ["0.3.6", WITHOUT_VERSION],
     ["0.4.0-rc.2", WITHOUT_VERSION],
   ],
-  thorough: [["0.3.0", "50 of 50 offers tested"]],
+  thorough: [["0.3.0", "53 of 53 offers tested"]],
 })) {
   test(`the test peer learns the protocol names and the block format of release ${version}, and tests every case`, async (t) => {
     const cwd = scratch(t);
@@ -33,3 +33,19 @@ for (const [version, summary] of variants({
     assert.equal(readReport(latestRun(cwd)).expectations.find(({ kind }) => kind === "test-peer")?.summary, summary);
   });
 }
+
+test("the known repeat of the last final block doesn't hide a download that lacks its first block", async (t) => {
+  const cwd = scratch(t);
+  const cases = '(peer) => peer.send("request-final-blocks").send("request-whole-chain")';
+  const source = SCENARIO.replace("(peer) => peer", cases).replace("securityParam(20)", "securityParam(6)");
+  writeFileSync(join(cwd, "table.scenario.ts"), source.replace("120s", "45s"));
+  const node = writeStandIn(join(cwd, "node"), { STAND_IN_CHANGE: "skips-after-final" });
+  const args = ["run", "table.scenario.ts", "--node-bin", node, "--seed", "1", ...STEADY_CLOCK];
+  const { stdout, stderr } = await nomosRun(t, args, { cwd });
+  const judged = readReport(latestRun(cwd)).expectations.find(({ kind }) => kind === "test-peer");
+  assert.deepEqual(
+    [judged?.violations?.map(({ fields }) => [fields["case"], fields["defect"]]), judged?.known?.map(({ id }) => id)],
+    [[["request-final-blocks", "omitted"]], ["final-block-served-twice"]],
+    stdout + stderr,
+  );
+});

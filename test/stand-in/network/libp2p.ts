@@ -1,6 +1,8 @@
 /** The node's side of gossip and downloads, as far as the test peer uses them. It takes no transactions by gossip. */
 
+import type { Entry } from "../chain/entry.ts";
 import { fork } from "../chain/fork.ts";
+import { isChanged } from "../command/formats.ts";
 import type { Deployment } from "../config/deployment.ts";
 import { fromHex, text, u32, u64 } from "../crypto/bytes.ts";
 import type { Node } from "../node/node.ts";
@@ -93,8 +95,18 @@ export class Libp2p {
     if (!entry) return packed(u32(2), u32(0), fromHex(wanted));
     const branch = [...chain.back(entry, 1)].reverse();
     const missing = branch.slice(branch.findLastIndex(({ id }) => known.includes(id) || others.includes(id)) + 1);
-    const blocks = missing.map(({ block }) => encodeBlock(block));
+    const blocks = this.served(missing).map(({ block }) => encodeBlock(block));
     return [...blocks.flatMap((block) => packed(u32(0), u64(block.length), block)), ...packed(u32(1))];
+  }
+
+  /** Like the real node, it repeats its last final block if the download goes beyond that. */
+  private served(missing: Entry[]): Entry[] {
+    const { final } = this.node.chain;
+    const height = missing[0]?.height ?? 0;
+    const skipped = isChanged("skips-after-final") && height > 1 && height <= final.height ? 1 : 0;
+    return missing
+      .flatMap((entry) => (entry.id === final.id && entry !== missing.at(-1) ? [entry, entry] : entry))
+      .slice(skipped);
   }
 
   private takeProposal(bytes: Buffer): void {

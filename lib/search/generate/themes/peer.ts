@@ -6,6 +6,7 @@ import { DEFAULT_STAKE } from "../../../plan/bounds.ts";
 import { roster } from "../../../plan/topology/topology.ts";
 import type { JsonObject, WrittenDocument } from "../../../plan/written.ts";
 import { actionsOf, type PeerAction } from "../../../workloads/peer/options.ts";
+import { FINAL_BLOCKS } from "../../../workloads/peer/serving.ts";
 import { whyNoPeer } from "../../../workloads/peer/support.ts";
 import { lacksSetting, widestUncleWindow, withChain } from "./settings.ts";
 import { type Theme, type ThemeDraw, withDrive, withWorkload } from "./theme.ts";
@@ -24,17 +25,33 @@ const BLOCKS_PER_CASE = 2;
 /** The total time that a node waits for the downloads that the test peer stalls on purpose. */
 const STALLS_MS = 15_000;
 
+/** These cases download the chain that has grown during the others, and take next to no time. */
+const SERVING: readonly PeerAction["case"][] = ["request-recent-blocks", "request-final-blocks", "request-whole-chain"];
+/** With batches of this many blocks, a node needs several for the trial's chain. */
+const DOWNLOAD_BATCH = 8;
+
 /** Adds the test peer's cases to a trial. Forged blocks come first, because they needn't wait for a new valid block. */
 function withCases(document: WrittenDocument, draw: ThemeDraw): WrittenDocument {
   const { nodeKind, random, resolved } = draw;
   const rules = must(nodeKind.chain?.peer?.(resolved.plan), "the rules of the test peer");
   const all = actionsOf({}, rules).filter((action) => !LEFT_OUT.includes(action.case));
   const forgeries = all.filter((action) => action.case in rules.forges);
-  const others = random.shuffle(all.filter((action) => !forgeries.includes(action)));
+  const others = random.shuffle(all.filter((action) => !forgeries.includes(action) && !SERVING.includes(action.case)));
   const blocks = OWN_BLOCKS + BLOCKS_PER_CASE * others.length;
+  // A scenario file or a snapshot can set a k so large that no block becomes final.
+  const hasFinals = resolved.plan.consensus.k + FINAL_BLOCKS + OWN_BLOCKS <= blocks;
+  const serving = all.filter(
+    ({ case: name }) => SERVING.includes(name) && (hasFinals || name !== "request-final-blocks"),
+  );
   const driveMs = blocks * resolved.forecast.blockIntervalMs + FORGERY_MS * forgeries.length + STALLS_MS;
-  const actions = [...forgeries, ...others] as JsonObject[];
-  return withWorkload(withDrive(withUncles(withSource(document, draw), draw), driveMs), TEST_PEER, { actions });
+  const actions = [...forgeries, ...others, ...serving] as JsonObject[];
+  const network = withBatches(withUncles(withSource(document, draw), draw), draw);
+  return withWorkload(withDrive(network, driveMs), TEST_PEER, { actions });
+}
+
+function withBatches(document: WrittenDocument, draw: ThemeDraw): WrittenDocument {
+  if (lacksSetting(draw, "downloadBatch")) return document;
+  return withChain(document, { settings: { downloadBatch: DOWNLOAD_BATCH, ...document.chain?.settings } });
 }
 
 function withSource(document: WrittenDocument, { bounds }: ThemeDraw): WrittenDocument {
@@ -65,7 +82,8 @@ function whyNoExchange(events: readonly RunEvent[]): string | null {
 
 export const invalidBlocks: Theme = {
   name: "invalid-blocks",
-  about: "a test peer offers blocks with one flaw each, damaged copies and faulty downloads",
+  about:
+    "a test peer offers blocks with one flaw each, damaged copies and faulty downloads, and downloads the node's chain",
   needs: ["link.partition"],
   lacks: ({ bounds, nodeKind, resolved }) =>
     bounds.nodes[1] < 2 ? "the test peer needs two nodes" : (whyNoPeer(resolved.plan, nodeKind)?.message ?? null),
