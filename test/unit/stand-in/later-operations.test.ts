@@ -49,7 +49,7 @@ test("since 0.4.0, a declaration's id derives from its key, and a withdrawal nee
   const declaration_id = hash(fromHex(`00${blend.public}`));
   const withdraw = (nonce: number) =>
     apply(33, { declaration_id, nonce, service_note_id: "ignored" }, { ZkSig: zk_sig });
-  assert.throws(() => withdraw(1), /InvalidWithdrawal/);
+  assert.throws(() => withdraw(1), /InvalidNonce/);
   withdraw(EPOCH * 2 ** 32 + 1);
   assert.equal(ledger.providers.get(declaration_id)?.withdraw_at, EPOCH + 2);
 });
