@@ -86,13 +86,17 @@ export function panicIn(written: string, next = ""): Panic | null {
     const rest = line.slice(index + words.length);
     const fields = isMessage ? line : rest;
     const location = LOCATION.exec(fields)?.[1];
-    const payload = PAYLOAD.exec(fields)?.[1]?.replace(/\\(["\\])/g, "$1");
+    const payload = payloadIn(fields);
     // Require the form of a real panic report, because other log lines can quote the words that announce a panic.
     if (isMessage || ((location ?? payload) !== undefined && !isQuoted(line, index)))
       return panicOf(location, payload ?? (location === undefined ? rest : ""));
   }
-  return null;
+  // A commit may reword the event's message, so the field with the panic's location is enough.
+  const field = LOCATION.exec(line);
+  return field && !isQuoted(line, field.index) ? panicOf(field[1], payloadIn(line) ?? "") : null;
 }
+
+const payloadIn = (fields: string) => PAYLOAD.exec(fields)?.[1]?.replace(/\\(["\\])/g, "$1");
 
 function panicOf(location: string | undefined, message: string): Panic {
   return { ...(location !== undefined && { location }), message: shortened(message || "no message") };

@@ -172,7 +172,8 @@ test("a panic fails the run in each of its forms, however long the node lives on
 
 test("a log line that only quotes a panic doesn't count as a panic", () => {
   const quote = 'inscribed "A panic occurred panic_payload="x""';
-  assert.equal(judge([[line(5, quote, "INFO"), line(6, quote)]]).outcome, "passed");
+  const fields = `inscribed ${JSON.stringify('panic_payload="x" panic_location="a.rs:1:2"')}`;
+  assert.equal(judge([[line(5, quote, "INFO"), line(6, quote), line(7, fields)]]).outcome, "passed");
 });
 
 test("when a run of an earlier version is rechecked, a panic is excused only during the node start that a step expected to fail", () => {
@@ -279,6 +280,8 @@ for (const [form, lines] of Object.entries({
   "JSON that is cut off": [JSON.stringify({ level: "ERROR", fields: EVENT }).slice(0, -1)],
   "JSON around Rust's report": [JSON.stringify({ log: `${REPORT}\nboom\nnote: run with RUST_BACKTRACE=1` })],
   "JSON for each line of Rust's report": [`${REPORT}\n`, "boom\n"].map((log) => JSON.stringify({ log })),
+  "an event in other words": [line(5, 'The node crashed panic_payload="boom" panic_location="a.rs:1:2"')],
+  "JSON in other words": [JSON.stringify({ level: "ERROR", fields: { ...EVENT, message: "Crash" }, target: "node" })],
   logfmt: ['level=error msg="A panic occurred" panic_payload="boom" panic_location="a.rs:1:2"'],
   "a span before the event": [line(5, `run{id=1 peer="a b"}: task: ${panicAt(5, "boom").split("service: ")[1]}`)],
   "half a line before the event": [line(5, "imported blo", "INFO") + panicAt(5, "boom")],
