@@ -96,6 +96,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
       const panic = first && {
         ...(first.location !== undefined && { location: first.location }),
         message: first.message,
+        ...(first.values !== undefined && { values: first.values }),
       };
       this.#events.emit("node.stopped", { node: exit.node, start: exit.start, ...stop, ...(panic && { panic }) });
     }

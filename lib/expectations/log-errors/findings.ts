@@ -65,19 +65,20 @@ export function frequentViolation(group: Group, unusual: readonly Group[], nodes
 }
 
 export function panicViolation(
-  { node, at, location, message, count }: EventData<"log.panicked">,
+  { node, at, location, message, values, hasOtherMessages, count }: EventData<"log.panicked">,
   active: FaultsAt,
 ): Violation {
   const faults = at === undefined ? [] : active(at);
   const when = at === undefined ? "" : ` ${count === 1 ? "" : "first "}${atTime(Math.max(0, at))}${during(faults)}`;
   const where = location === undefined ? "" : ` in ${location}`;
+  const more = `${values ? ` (${values})` : ""}${hasOtherMessages ? " (and other messages)" : ""}`;
   return {
     kind: "panic",
-    text: `${node} panicked${count === 1 ? "" : ` ${count} times,`}${when}${where}: ${message}`,
+    text: `${node} panicked${count === 1 ? "" : ` ${count} times,`}${when}${where}: ${message}${more}`,
     node,
     ...(at !== undefined && { atMs: at }),
     count,
-    fields: { location: location ?? null, message, fault: faults.at(-1)?.kind ?? null },
+    fields: { location: location ?? null, message, ...(values && { values }), fault: faults.at(-1)?.kind ?? null },
   };
 }
 

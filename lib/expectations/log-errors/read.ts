@@ -6,7 +6,7 @@ import { addToGroup, type Complaint, complaintIn, type LineGroup, stemOf } from 
 import { fingerprint } from "../../model/evidence/text.ts";
 import { asTextLine } from "../../model/logs/log-json.ts";
 import { isCutNote } from "../../model/logs/log-limit.ts";
-import { type LoggedPanic, panicIn, plainLine, shortened, timeOfLine } from "../../model/logs/log-text.ts";
+import { type LoggedPanic, panicIn, plainLine, shortened, timeOfLine, withFollowing } from "../../model/logs/log-text.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";
@@ -114,7 +114,7 @@ class Errors {
     const allowed = recorded.flatMap((one) => (one.type === "node.ended" && one.node === node && one.panics) || []);
     let isFirst = true;
     let dated = "";
-    for (const [written, next] of withNext(log)) {
+    for (const [written, following] of withFollowing(log)) {
       this.#lines++;
       if (isFirst) this.#logs++;
       if (isFirst && isCutNote(written)) this.#cut.push(node);
@@ -127,7 +127,7 @@ class Errors {
       const t = Math.round((time ?? timeOfLine(dated) ?? wallAtStart) - wallAtStart);
       // The logs of nodes that this run didn't start go back further than the run.
       if (t < 0 && !cluster.starts) continue;
-      const panic = panicIn(line, plainLine(next));
+      const panic = panicIn(line, following);
       if (FAILED_WRITE.test(line + (panic?.message ?? ""))) getOrMake(this.#failedWrites, node, () => []).push(t);
       if (!panic) this.#noteError(line, node, t);
       else if (!takeFrom(allowed, { ...panic, ...(time !== null && { time }) }))
@@ -247,9 +247,11 @@ class Errors {
     // root cause.
     const end = panic.message.endsWith("...") ? "" : fingerprint(panic.message.split(" ").slice(-3).join(" "));
     const key = `${panic.location} ${fingerprint(panic.message)} ${end}`;
-    const ofPlace = () => [...panics.values()].filter(({ location }) => location === panic.location).length;
-    if (!panics.has(key) && (panics.size >= MOST_PANICS.all || ofPlace() >= MOST_PANICS.ofOnePlace)) return;
-    const noted = getOrMake(panics, key, (): Panicked => ({ ...panic, count: 0 }));
+    const ofPlace = [...panics.values()].filter(({ location }) => location === panic.location);
+    const isTooMany = !panics.has(key) && (panics.size >= MOST_PANICS.all || ofPlace.length >= MOST_PANICS.ofOnePlace);
+    const noted = isTooMany ? ofPlace.at(-1) : getOrMake(panics, key, (): Panicked => ({ ...panic, count: 0 }));
+    if (!noted) return;
+    if (isTooMany) noted.hasOtherMessages = true;
     noted.count++;
     if (panic.at !== undefined) noted.lastAt = panic.at;
   }
@@ -264,14 +266,4 @@ class Errors {
 function takeFrom(panics: Allowed[], { location, message, time }: LoggedPanic): boolean {
   const index = panics.findIndex((one) => one.location === location && one.message === message && one.time === time);
   return index >= 0 && panics.splice(index, 1).length > 0;
-}
-
-/** Yields each line with the one after it, which is empty at the end. */
-function* withNext(lines: Iterable<string>): Generator<readonly [string, string]> {
-  let before: string | undefined;
-  for (const line of lines) {
-    if (before !== undefined) yield [before, line];
-    before = line;
-  }
-  if (before !== undefined) yield [before, ""];
 }

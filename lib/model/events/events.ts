@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { CHAIN_RULE_EVENTS } from "../node/chain-rules.ts";
-import { nodeStop } from "../node/node-stop.ts";
+import { loggedPanic, nodeStop } from "../node/node-stop.ts";
 import { figures, JudgementSchema } from "./judgement-schema.ts";
 import { LOG_EVENTS } from "./log-events.ts";
 import { PEER_EVENTS } from "./peer-events.ts";
@@ -156,7 +156,7 @@ export const EVENT_SCHEMAS = {
     allowed: v.optional(v.literal(true)),
     /** The panics that belong to an exit that a step expected. `time` is that of the line, in ms since 1970. */
     panics: v.optional(
-      v.array(v.object({ location: v.optional(v.string()), message: v.string(), time: v.optional(v.number()) })),
+      v.array(v.object({ ...loggedPanic.entries, time: v.optional(v.number()) })),
     ),
   }),
   /**

@@ -73,6 +73,10 @@ export const LOG_EVENTS = {
     node: id,
     location: v.optional(v.string()),
     message: v.string(),
+    /** The two sides of a failed assertion, at the first of these panics. */
+    values: v.optional(v.string()),
+    /** Set if `count` includes panics of the same place whose messages weren't kept. */
+    hasOtherMessages: v.optional(v.literal(true)),
     at: v.optional(ms),
     lastAt: v.optional(ms),
     /** Set if the node's disk was full at the time of the panic, but its log mentions no failed write. */

@@ -59,27 +59,48 @@ const EVENT = /A panic occurred\b:? ?/g;
 const MOST_MENTIONS = 20;
 /** Matches the text before an event's message, in a plain line or in a line with a `msg` or `message` field. */
 const AS_MESSAGE = /^(?:.{0,40}\bERROR\s+(?:\S+: )*)?$|\b(?:msg|message)(?:=|": ?)"$/;
-/** Rust's own report. Its message follows, usually on the next line. Before Rust 1.73, it came first. */
+/**
+ * Rust's own report. Its message follows, usually on the next line. Before Rust 1.73, it came first, as it
+ * does with the crate `log_panics`.
+ */
 const REPORT =
-  /thread '[^']{0,200}' (?:\(\d+\) )?panicked at (?:'(.*)', (\S+:\d+)|(\S+?:\d+(?::\d+)?)(?::\s*(.*)|$)|'(.*))/;
+  /thread '[^']{0,200}' (?:\(\d+\) )?panicked at (?:'(.*)'[,:] (\S+:\d+)|(\S+?:\d+(?::\d+)?)(?::\s*(.*)|$)|'(.*))/;
+/** The first line of the report of the crate `color-eyre`. */
+const EYRE_REPORT = /The application panicked \(crashed\)\.$/;
+/** The rest of a report is looked for in this many lines, because other threads may log in between. */
+const REPORT_LINES = 20;
+const LEVEL = /\b(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b|\blevel=/;
+
+const isLogEvent = (line: string) => timeOfLine(line) !== null && LEVEL.test(line.slice(0, TIME_WITHIN));
 
 export interface Panic {
   /** The place in the node's sources; absent if the log doesn't name it. */
   readonly location?: string;
   readonly message: string;
+  /** The two sides of a failed assertion. They vary between runs, so they stay out of the message, which names the bug. */
+  readonly values?: string;
 }
 
 /**
  * Returns the panic that a line without escape sequences reports; null if it reports none. It may begin anywhere, because
  * a node's two outputs share the log.
+ * @param following the next lines of the log, as they were written
  */
-export function panicIn(written: string, next = ""): Panic | null {
+export function panicIn(written: string, following: readonly string[] = []): Panic | null {
   if (!written.includes("panic")) return null;
   const line = asTextLine(written);
   const report = REPORT.exec(line);
   if (report && !(isQuoted(line, report.index) && !/\b(?:ERROR|FATAL)\b/.test(line.slice(0, report.index)))) {
     const [, first, after, before, follows, begun] = report;
-    return panicOf(after ?? before, first ?? begun ?? (follows || asTextLine(next)));
+    const rest = restOfReport(line.slice(report.index), following);
+    // A wrapper may turn each line of the report into a log event.
+    const wrapped = isLogEvent(line) ? asTextLine(plainLine(following[0] ?? "")) : "";
+    const message = first ?? begun ?? (follows || (rest[0] ?? wrapped));
+    return panicOf(after ?? before, message, rest);
+  }
+  if (EYRE_REPORT.test(line)) {
+    const rest = restOfReport(line, following);
+    return panicOf(labelled("Location:", rest), labelled("Message:", rest) ?? "", rest);
   }
   for (const { index, 0: words } of [...line.matchAll(EVENT)].slice(0, MOST_MENTIONS)) {
     const isMessage = AS_MESSAGE.test(line.slice(0, index));
@@ -98,8 +119,38 @@ export function panicIn(written: string, next = ""): Panic | null {
 
 const payloadIn = (fields: string) => PAYLOAD.exec(fields)?.[1]?.replace(/\\(["\\])/g, "$1");
 
-function panicOf(location: string | undefined, message: string): Panic {
-  return { ...(location !== undefined && { location }), message: shortened(message || "no message") };
+/** Returns the lines of a report after its first, up to the next report, without the log events among them. */
+function restOfReport(start: string, following: readonly string[]): string[] {
+  const later = following.map((line) => asTextLine(plainLine(line))).filter((line) => !isLogEvent(line));
+  const lines = [...start.split("\n").slice(1), ...later];
+  // The first line is the message, which may quote another report.
+  const end = lines.findIndex((line, i) => i > 0 && (REPORT.test(line) || EYRE_REPORT.test(line)));
+  return end < 0 ? lines : lines.slice(0, end);
+}
+
+function labelled(label: string, lines: readonly string[]): string | undefined {
+  const line = lines.map((one) => one.trim()).find((one) => one.startsWith(label));
+  return line?.slice(label.length).trim();
+}
+
+function panicOf(location: string | undefined, message: string, rest: readonly string[] = []): Panic {
+  const [left, right] = [labelled("left:", rest), labelled("right:", rest)];
+  return {
+    ...(location !== undefined && { location }),
+    message: shortened(message || "no message"),
+    ...(left && right && { values: `left: ${shortened(left)}, right: ${shortened(right)}` }),
+  };
+}
+
+/** Yields each line with those after it that {@link panicIn} needs. The list is valid only until the next line. */
+export function* withFollowing(lines: Iterable<string>): Generator<readonly [string, readonly string[]]> {
+  const waiting: string[] = [];
+  try {
+    for (const line of lines) if (waiting.push(line) > REPORT_LINES) yield [waiting.shift() ?? "", waiting];
+  } finally {
+    // The last lines may report a panic even if the rest of the log can't be read.
+    while (waiting.length > 0) yield [waiting.shift() ?? "", waiting];
+  }
 }
 
 /** Returns true if this place lies between two quotation marks. A line that was cut off may have only the first. */
@@ -129,7 +180,7 @@ export function finalPanics(log: Iterable<string>, afterLine = 0): { panics: Log
     if (last.length > LAST_LINES) last.shift();
   }
   const panics = last.map(plainLine).flatMap((line, i, plain) => {
-    const panic = panicIn(line, plain[i + 1]);
+    const panic = panicIn(line, plain.slice(i + 1, i + 1 + REPORT_LINES));
     const time = panic && timeOfLine(asTextLine(line));
     return panic ? { ...panic, ...(time !== null && { time }) } : [];
   });

@@ -13,6 +13,13 @@ export const USUAL_STOPPING: Stopping = { signal: "SIGTERM", graceMs: 5_000, cod
 
 const int = v.pipe(v.number(), v.integer());
 
+export const loggedPanic = v.object({
+  location: v.optional(v.string()),
+  message: v.string(),
+  /** The two sides of a failed assertion. */
+  values: v.optional(v.string()),
+});
+
 export const nodeStop = v.object({
   node: v.string(),
   start: int,
@@ -24,7 +31,7 @@ export const nodeStop = v.object({
   code: v.nullable(int),
   signal: v.nullable(v.string()),
   /** Set if its log ends with a panic. A `logos` node has the same exit code with and without one. */
-  panic: v.optional(v.object({ location: v.optional(v.string()), message: v.string() })),
+  panic: v.optional(loggedPanic),
 });
 
 /** What a backend saw of a stop. */

@@ -231,6 +231,27 @@ test("many known panics don't hide a new one", () => {
   assert.match(judge([[...old, panicAt(50, "new")]], { knownFaults }).summary, /panicked at 50s in a.rs:1:2: new$/);
 });
 
+test("all panics of one source line are counted, although only a few of their messages are kept", () => {
+  const log = Array.from({ length: 300 }, (_, i) => panicAt(5, `old ${word(i)}`));
+  assert.equal(judge([log], { knownFaults: known("panic", { message: { pattern: "^old" } }) }).known?.[0]?.count, 300);
+  assert.match(judge([log]).violations?.at(-1)?.text ?? "", /296 times, .*: old k \(and other messages\)$/);
+});
+
+test("a failed assertion shows its two values, but they are no part of its message", () => {
+  const failed = (left: string) => [REPORT, "assertion `left == right` failed", `  left: ${left}`, " right: 1"];
+  for (const log of [failed("Old"), [JSON.stringify({ log: failed("Old").join("\n") })]]) {
+    const { text, fields } = judge([log]).violations?.[0] ?? assert.fail();
+    assert.match(text, /failed \(left: Old, right: 1\)$/);
+    assert.equal(fields["message"], "assertion `left == right` failed");
+  }
+  const log = [REPORT, "boom", ...failed("Old"), ...failed("Fresh")];
+  const { violations = [] } = judge([log], { knownFaults: known("panic", { values: { pattern: "left: Old" } }) });
+  assert.deepEqual(
+    violations.map(({ fields }) => fields["values"]),
+    [undefined, "left: Fresh, right: 1"],
+  );
+});
+
 test("a panic is reported even after 30 panics from other source files", () => {
   const log = Array.from({ length: 31 }, (_, i) => panic(i).replace("lib.rs", `${word(i)}.rs`));
   assert.equal(judge([log]).violations?.length, 31);
@@ -287,6 +308,19 @@ for (const [form, lines] of Object.entries({
   "half a line before the event": [line(5, "imported blo", "INFO") + panicAt(5, "boom")],
   "half a line before Rust's report": [line(5, `read "bl${REPORT}`, "INFO"), "boom"],
   "Rust's report in one line": [line(5, `${REPORT} boom`)],
+  "Rust's report with log lines before its message": [
+    REPORT,
+    line(5, "imported", "INFO"),
+    JSON.stringify({ timestamp: "2026-01-01T00:00:05Z", level: "DEBUG", message: "sent" }),
+    "boom",
+  ],
+  "the report of color-eyre": [
+    "\u001b[31mThe application panicked (crashed).\u001b[0m",
+    "Message:  \u001b[36mboom\u001b[0m",
+    line(5, "imported", "INFO"),
+    "Location: \u001b[35ma.rs:1:2\u001b[0m",
+  ],
+  "the event of log_panics": [line(5, "thread 'main' panicked at 'boom': a.rs:1:2")],
   "the report of Rust before 1.73": ["thread 'main' panicked at 'boom', a.rs:1:2"],
 })) {
   test(`a panic is found in ${form}`, () => {
