@@ -1,6 +1,6 @@
 /** Turns the decision on each suspected difference into an entry of the comparison's result. */
 
-import { few, names } from "../../model/evidence/text.ts";
+import { names } from "../../model/evidence/text.ts";
 import { isOfWording } from "../../nodes/logos/log-lines.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { isFinished } from "../store/failure-file.ts";
@@ -15,7 +15,6 @@ import type { Questions } from "./questions.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
 import { SPLIT } from "./split.ts";
 import { BROKEN_WAYS } from "./titles.ts";
-import { stemIn } from "./wording.ts";
 
 type Finding = ExploreResult["failures"][number];
 
@@ -42,7 +41,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
     if (reworded.length > 0 && question.side === "old" && isOfLog(question.observation, questions)) return [];
     const entry = entryOf(question, findings, given);
     if (!entry) return [];
-    if (entry.state === "in both") return sharedEntry(entry, question, observations) ?? [];
+    if (entry.state === "in both") return sharedEntry(entry, question, questions) ?? [];
     if (splits.includes(question)) return { ...entry, symptomOf: SPLIT };
     const host = hostOf(question, observations, findings);
     return host ? { ...entry, symptomOf: host.name } : entry;
@@ -62,7 +61,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
     ...observations.flatMap(ofObservation),
     ...untriedCrashes(questions, findings),
     ...disagreements.flatMap(entriesOf),
-    ...wordingEntry(reworded, assumptions),
+    ...wordingEntry(observations, assumptions),
   ];
   const sequels = questions.sequelsOfSplit
     .filter(({ name }) => !entries.some((entry) => entry.name === name))
@@ -114,12 +113,20 @@ function mayBeAttack(failure: Failure, finding: Finding | undefined): boolean {
 function sharedEntry(
   entry: Entry,
   question: ObservationQuestion,
-  all: readonly ObservationQuestion[],
+  { observations: all, seen }: Questions,
 ): Entry | undefined {
   const { name, side, observation } = question;
   const isDecidedAlone = (other: ObservationQuestion) =>
     other.side !== "mixed" && other.name === name && other.state !== null && other.state !== "unconfirmed";
   if (side === "mixed" && all.some(isDecidedAlone)) return undefined;
+  // The question about the new build alone reports a reworded panic.
+  if (side === "mixed" && question.panicInOtherWords !== undefined) return undefined;
+  if (side === "mixed" && !observation.failure && seen.wording.isOnlyOld(observation))
+    return {
+      state: "unconfirmed",
+      name,
+      evidence: "only old nodes have logged it, so the new build may have fixed it",
+    };
   // Some routes have no data to return, so an empty answer from both builds is no bug.
   if (observation.topic === "answer") return undefined;
   // If only old nodes crashed in a network with both builds, that doesn't show that the new build has the bug too.
@@ -194,12 +201,19 @@ function isOfLog({ topic, subject }: Observation, { seen }: Questions): boolean 
 }
 
 /** Returns one entry for all log messages that the new build has reworded. */
-function wordingEntry(reworded: readonly ObservationQuestion[], assumptions: Surroundings["assumptions"]): Entry[] {
-  const stems = new Set(reworded.flatMap(({ observation }) => stemIn(observation) ?? []));
+function wordingEntry(all: readonly ObservationQuestion[], assumptions: Surroundings["assumptions"]): Entry[] {
+  const rewordings = all.flatMap(({ rewording }) => rewording ?? []);
+  // Quote every text, because only a reader can tell a rewording from another error of the same module.
+  const textsOf = (side: "old" | "new") =>
+    names([...new Set(rewordings.flatMap((one) => one[side]))].map((stem) => `"${stem}"`));
+  const errors = `only the new build logs ${textsOf("new")}, presumably in place of the old build's ${textsOf("old")}`;
+  // This entry is public, so it leaves the messages to the panic's own entry.
+  const hasPanic = all.some(({ panicInOtherWords }) => panicInOtherWords !== undefined);
   const lines = Object.keys(assumptions).filter(isOfWording);
   const parts = [
     ...(lines.length > 0 ? [`the new build rewords ${names(lines)}`] : []),
-    ...(stems.size > 0 ? [`the builds word errors differently: ${few([...stems].map((stem) => `"${stem}"`))}`] : []),
+    ...(rewordings.length > 0 ? [errors] : []),
+    ...(hasPanic ? ["the builds word the message of a panic differently"] : []),
   ];
   return parts.length > 0 ? [{ state: "differs", name: "wording", what: parts.join("; ") }] : [];
 }

@@ -58,7 +58,7 @@ export class Seen {
 
   add({ scenario, first: trial }: Case, side: Side): void {
     const isGeneral = side !== "old" || !isSaved(scenario);
-    this.wording.add(trial, side, isGeneral);
+    this.wording.add(trial, side, isGeneral, scenario.id);
     if (!isGeneral) {
       if (this.#hasOwnVariables(trial)) this.#inSaved.add(trial);
       return;
@@ -73,6 +73,7 @@ export class Seen {
     // Don't rely on delays and undecided checks from an earlier search, because a busy machine may have caused them.
     const lasts = isFault(observation) && roleOf(failure) !== "symptom" && (lead?.kind ?? "error") === "error";
     if (this.wording.hasAnswered(side, observation)) return true;
+    if (side !== "mixed" && this.wording.otherWordsOf(observation) !== undefined) return true;
     return this.by[side].has(observation) || (side === "old" && lasts && this.#recalled.has(nameOf(observation)));
   }
 

@@ -1,10 +1,11 @@
 /** Recognises errors that both builds have, even if their messages are worded differently. */
 
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import type { LoggedError, Observed } from "../observed.ts";
 import type { Side } from "../runs/entries.ts";
 import { answerName, type Failure } from "../triage/failure.ts";
-import { keyOf, troubleOf } from "../triage/identity.ts";
+import { GENERIC_PANIC, keyOf, type Panic, panicOf, troubleOf } from "../triage/identity.ts";
 import type { Observation } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
 import { OLD_NAME } from "./old-build.ts";
@@ -39,8 +40,10 @@ export const stemIn = ({ lead, failure }: Observation) => lead?.stem ?? failure?
 /** An error counts as much rarer than another if the other was logged in this many times as many runs. */
 const RARER = 4;
 
+const KNOWN = " (known)";
+
 /** A build may reword only the details after a stem, so a known message gets another name than an unknown one. */
-const known = (stem: string) => `${stem} (known)`;
+const known = (stem: string) => stem + KNOWN;
 
 const errorsOf = ({ run }: Trial) =>
   (run?.observed?.errors ?? []).map((error) => (error.isKnown ? { ...error, stem: known(error.stem) } : error));
@@ -66,6 +69,20 @@ export function answersAlike(trial: Trial, side: Side, { failure }: Observation)
   return failure?.trace?.answers?.every(isGiven) === true;
 }
 
+const wordsOf = ({ start, rest }: Panic) => (rest ? `${start} ${rest}` : start);
+
+/** The place of a panic. A panic that has begun to end its node is another bug, so it gets another place. */
+const placeOf = (failure: Failure) => `${panicOf(failure)?.location} ${failure.trace?.isFatal === true}`;
+
+/**
+ * Returns true if two messages may be one text in two wordings. What follows the colon of `unwrap()` or `expect()` is
+ * the cause, so two messages that differ only there are two bugs.
+ */
+function mayBeReworded(one: Panic, other: Panic): boolean {
+  const isGeneric = [one, other].some(({ start }) => GENERIC_PANIC.test(`: ${start}`));
+  return !isGeneric && one.start.split(": ")[0] !== other.start.split(": ")[0];
+}
+
 /** The errors and warnings of one build in all its runs. */
 class Said {
   /** The logged errors by their stems. */
@@ -75,6 +92,19 @@ class Said {
   /** The unusual warnings that failing nodes have logged, in runs of this build alone. */
   readonly warnings = new Set<string>();
   readonly answers = new Set<string>();
+  /** The messages of all panics. */
+  readonly panics = new Set<string>();
+  /** The panics in runs of this build alone, by place, scenario and message. */
+  readonly panicsAt = new Map<string, Map<string, Map<string, Panic>>>();
+
+  addPanic(failure: Failure, scenarioAlone: string | undefined): void {
+    const panic = panicOf(failure);
+    if (!panic) return;
+    this.panics.add(wordsOf(panic));
+    if (scenarioAlone === undefined || panic.location === undefined) return;
+    const scenarios = getOrMake(this.panicsAt, placeOf(failure), () => new Map<string, Map<string, Panic>>());
+    getOrMake(scenarios, scenarioAlone, () => new Map<string, Panic>()).set(wordsOf(panic), panic);
+  }
 
   addError(error: LoggedError): void {
     this.errors.set(error.stem, error);
@@ -85,17 +115,54 @@ class Said {
 export class Wording {
   readonly #old = new Said();
   readonly #new = new Said();
+  /** The scenarios whose runs say nothing about other scenarios. */
+  readonly #special = new Set<string>();
 
   /**
    * Records the errors and warnings of a run.
-   * @param isGeneral false if the run's HTTP answers say nothing about other scenarios
+   * @param isGeneral false if the run's HTTP answers and panics say nothing about other scenarios
+   * @param scenario the id of the run's scenario
    */
-  add(trial: Trial, side: Side, isGeneral = true): void {
+  add(trial: Trial, side: Side, isGeneral = true, scenario = ""): void {
     const of = (isNew: boolean) => (isNew ? this.#new : this.#old);
     for (const error of errorsOf(trial)) of(error.isNew).addError(error);
     const signs = side === "mixed" ? [] : trial.failures.flatMap(({ trace }) => trace?.signs ?? []);
     for (const sign of signs) of(side === "new").warnings.add(sign);
     if (isGeneral) for (const { isNew, answer } of answersIn(trial, side)) of(isNew).answers.add(answer);
+    if (!isGeneral) this.#special.add(scenario);
+    const newNodes = trial.run?.observed?.newNodes ?? [];
+    for (const failure of trial.failures) {
+      if (side !== "mixed") of(side === "new").addPanic(failure, scenario);
+      // Any other node of a mixed network may have run either build.
+      else if (newNodes.includes(failure.trace?.node ?? "")) this.#new.addPanic(failure, undefined);
+    }
+  }
+
+  /**
+   * Returns the message that a panic has in the other build, if the builds only word it differently: in one scenario,
+   * each build alone panics at the same place with a message that the other never gives.
+   * @param scenario the id of a scenario that counts even if it says nothing about others
+   */
+  otherWordsOf({ failure }: Observation, scenario?: string): string | undefined {
+    const panic = panicOf(failure);
+    if (!failure || !panic) return undefined;
+    const [own, other] = this.#new.panics.has(wordsOf(panic)) ? [this.#new, this.#old] : [this.#old, this.#new];
+    for (const id of own.panicsAt.get(placeOf(failure))?.keys() ?? []) {
+      if (id !== scenario && this.#special.has(id)) continue;
+      const onlyOf = ({ panicsAt }: Said, { panics }: Said) =>
+        [...(panicsAt.get(placeOf(failure))?.get(id)?.values() ?? [])].filter((one) => !panics.has(wordsOf(one)));
+      const [mine, theirs] = [onlyOf(own, other), onlyOf(other, own).filter((one) => mayBeReworded(panic, one))];
+      // One message can't be the former wording of two.
+      if (theirs.length >= mine.length && mine.some((one) => wordsOf(one) === wordsOf(panic))) return theirs[0]?.start;
+    }
+    return undefined;
+  }
+
+  /** Returns true if an observation is a logged error that the old build has logged, and the new one hasn't. */
+  isOnlyOld(observation: Observation): boolean {
+    const stem = stemIn(observation);
+    const hasIt = ({ errors }: Said) => stem !== undefined && (errors.has(stem) || errors.has(known(stem)));
+    return hasIt(this.#old) && !hasIt(this.#new);
   }
 
   /**
@@ -116,25 +183,25 @@ export class Wording {
   }
 
   /**
-   * Returns true if an error that only one build logs is probably a reworded error of the other build. That is assumed
-   * if, in the same scenarios, the same module of the other build logs an error that the first build never logs. Errors
+   * Returns the texts of each build, if an error that only one logs is probably a reworded error of the other. That is
+   * assumed if, in the same scenarios, the same module of the other build logs an error that the first never logs. Errors
    * that always occur together each need such a counterpart. A much rarer error of the old build doesn't count, unless
    * most of the old build's runs of those scenarios log it.
    * @param side the side that has shown the observation
    * @param runsOf returns all runs of those scenarios, and those of the old build alone
    */
-  isReworded(
+  rewordingOf(
     observation: Observation,
     side: Side,
     runsOf: () => Record<"runs" | "controls", readonly Trial[]>,
-  ): boolean {
+  ): Record<"old" | "new", readonly string[]> | undefined {
     const start = stemIn(observation) ?? "";
     const stem = [this.#old, this.#new].some(({ errors }) => errors.has(start)) ? start : known(start);
     const [own, other] = this.#new.errors.has(stem) ? [this.#new, this.#old] : [this.#old, this.#new];
     const error = own.errors.get(stem);
     // A serious error counts as reworded only in runs of the old build alone, because a new node may cause it in an old
     // node.
-    if (start === "" || !error || other.errors.has(stem) || (error.isGrave && side !== "old")) return false;
+    if (start === "" || !error || other.errors.has(stem) || (error.isGrave && side !== "old")) return undefined;
     const { runs, controls } = runsOf();
     const unknownTo = ({ errors }: Said, trial: Trial) =>
       new Set(errorsOf(trial).flatMap((one) => (one.module === error.module && !errors.has(one.stem) ? one.stem : [])));
@@ -145,6 +212,8 @@ export class Wording {
     const counterparts = new Set(runs.flatMap((trial) => [...unknownTo(own, trial)]).filter(isFrequent));
     const hits = runs.map((trial) => unknownTo(other, trial)).filter((stems) => stems.has(stem));
     const together = [...(hits[0] ?? [stem])].filter((one) => hits.every((stems) => stems.has(one)));
-    return counterparts.size >= together.length;
+    if (counterparts.size < together.length) return undefined;
+    const theirs = [...counterparts].map((one) => (one.endsWith(KNOWN) ? one.slice(0, -KNOWN.length) : one));
+    return own === this.#new ? { new: [start], old: theirs } : { old: [start], new: theirs };
   }
 }

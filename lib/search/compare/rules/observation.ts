@@ -30,7 +30,7 @@ import { type Case, type Description, isSaved, type Question, type Round, type R
 import { ALONE } from "../scenarios.ts";
 import type { Seen } from "../seen.ts";
 import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
-import { answersAlike } from "../wording.ts";
+import { answersAlike, type Wording } from "../wording.ts";
 import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, runsToProve, USUAL_PROOF_RUNS } from "./chance.ts";
 
 /** The evidence for deciding whether an observation is new, besides the runs of the scenarios that showed it. */
@@ -189,12 +189,23 @@ export class ObservationQuestion implements Question {
 
   /** True if the observation is a logged error that the other build has in other words. */
   get isReworded(): boolean {
+    return this.rewording !== undefined;
+  }
+
+  /** The message that the other build gives this panic, if it has reworded it. */
+  get panicInOtherWords(): string | undefined {
+    const { wording } = this.#background.seen;
+    return this.#cases.flatMap(({ scenario }) => wording.otherWordsOf(this.observation, scenario.id) ?? [])[0];
+  }
+
+  /** The texts of a reworded error in each build. */
+  get rewording(): ReturnType<Wording["rewordingOf"]> {
     const { table, seen } = this.#background;
     const runsOf = ({ scenario, first }: Case) => [
       first,
       ...[this.side, this.otherSide].flatMap((side) => table.resultsOf(scenario, side)),
     ];
-    return seen.wording.isReworded(this.observation, this.side, () => ({
+    return seen.wording.rewordingOf(this.observation, this.side, () => ({
       runs: this.#cases.flatMap(runsOf),
       controls: this.#cases.flatMap(({ scenario }) => table.resultsOf(scenario, "old")),
     }));
@@ -245,7 +256,8 @@ export class ObservationQuestion implements Question {
       const other = tallyOf(table.resultsOf(scenario, otherSide), showsAlike);
       const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
       const tries = { own: own.tries, other: other.tries };
-      return { ...found, ...counts, tries, isShared: other.failed > 0, showings: [first, ...repeats.filter(shows)] };
+      const isShared = other.failed > 0 || seen.wording.otherWordsOf(observation, scenario.id) !== undefined;
+      return { ...found, ...counts, tries, isShared, showings: [first, ...repeats.filter(shows)] };
     });
   }
 
@@ -449,7 +461,10 @@ export class ObservationQuestion implements Question {
     };
     const evidence = best && this.#evidenceOf(best);
     if (this.state === "in both") {
-      const doubt = evidence ?? (this.isUnseenOnNew ? "no run of the new build alone has shown it" : undefined);
+      const words = this.panicInOtherWords;
+      const reworded = words && `the other build panics at the same place with "${words}"`;
+      const doubt =
+        evidence ?? reworded ?? (this.isUnseenOnNew ? "no run of the new build alone has shown it" : undefined);
       const isWeak = hasManyCauses(observation) || !seen.has("old", observation);
       return { ...common, what: value || known, evidence: doubt && `presumed: ${doubt}`, isWeak: isWeak || undefined };
     }

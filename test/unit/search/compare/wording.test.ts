@@ -7,6 +7,8 @@ import type { RunContext } from "../../../../lib/model/run-context.ts";
 import { logosProtocol } from "../../../../lib/nodes/logos/protocol.ts";
 import { LOGOS_USUAL_ERRORS } from "../../../../lib/nodes/logos/usual-errors.ts";
 import type { WrittenDocument } from "../../../../lib/plan/written.ts";
+import { entriesFrom } from "../../../../lib/search/compare/entries.ts";
+import { Questions } from "../../../../lib/search/compare/questions.ts";
 import { ObservationQuestion } from "../../../../lib/search/compare/rules/observation.ts";
 import { Seen } from "../../../../lib/search/compare/seen.ts";
 import { Wording, wordsIn } from "../../../../lib/search/compare/wording.ts";
@@ -14,9 +16,9 @@ import type { LoggedError } from "../../../../lib/search/observed.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario } from "../../../../lib/search/runs/table.ts";
 import { answerName, type Failure } from "../../../../lib/search/triage/failure.ts";
-import { findingOf, leadNamed, type Observation } from "../../../../lib/search/triage/observations.ts";
+import { findingOf, leadNamed, nameOf, type Observation } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
-import { astray, caused, type Script } from "../../../support/failures.ts";
+import { astray, caused, panicked, type Script } from "../../../support/failures.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 
 const runWith = (observed: object) =>
@@ -183,4 +185,90 @@ test("a usual error counts as reworded if only its details have other words, unl
   assert.equal(isRewordedIn(sending("connection lost"), [sending("bad length"), sending("connection lost")]), false);
   const lacking = (tx: string) => `Failed to reconstruct block from proposal: UnresolvedReference { prefix: ${tx} }`;
   assert.equal(isRewordedIn(lacking("TxHashPrefix([1, 2])"), [lacking("Prefix(0x0102)")]), true);
+});
+
+/** Returns the entries of a comparison that has made these runs. A run may name another scenario than the usual one. */
+function entriesAfter(...runs: (readonly [Side, Trial, Scenario?])[]) {
+  const resultsOf = ({ id }: Scenario, wanted: Side) =>
+    runs.flatMap(([side, trial, scenario = SCENARIO]) => (side === wanted && scenario.id === id ? trial : []));
+  const seen = new Seen({} as WrittenDocument, { program: {} } as NodeKind);
+  const queue = { table: { resultsOf, rows: [] }, listeners: [] };
+  const questions = new Questions({ seen, queue, accept: [], smaller: () => [], log: () => {} } as never);
+  for (const [side, first, scenario = SCENARIO] of runs)
+    questions.take({ scenario: { ...scenario, trial: 1, jobFor: () => ({}) as never }, first, seconds: 1 }, side);
+  return entriesFrom(questions, [], { accept: [], assumptions: {}, shown: String });
+}
+
+const withErrors = (...errors: readonly LoggedError[]): Trial => ({
+  ...runWith({ errors, newNodes: [] }),
+  leads: errors.flatMap(({ stem, isKnown }) => (isKnown ? [] : (logging(stem).lead ?? []))),
+});
+
+test("the entry for reworded errors quotes every text with its build, also a usual error that raises no question", () => {
+  const modules = ["a", "b", "c"];
+  const errors = modules.flatMap((one) => [old(`${one} is slow`, one), mine(`${one} is corrupt`, one)]);
+  const usual = [{ ...old("no peer", "d"), isKnown: true as const }, mine("bad key", "d")];
+  assert.deepEqual(entriesAfter(["mixed", withErrors(...errors, ...usual)]), [
+    {
+      state: "differs",
+      name: "wording",
+      what:
+        'only the new build logs "a is corrupt", "b is corrupt", "c is corrupt" and "bad key", presumably in place of ' +
+        'the old build\'s "a is slow", "b is slow", "c is slow" and "no peer"',
+    },
+  ]);
+});
+
+test("an error that only the old nodes of a mixed network log isn't listed as one of both builds", () => {
+  const statesOf = (...errors: LoggedError[]) =>
+    entriesAfter(["old", withErrors(old("no flush"))], ["mixed", withErrors(...errors)]).map(({ state }) => state);
+  assert.deepEqual(statesOf(old("no flush")), ["unconfirmed"]);
+  assert.deepEqual(statesOf(old("no flush"), mine("no flush")), ["in both"]);
+});
+
+const panicking = (messages: readonly string[], location = "a.rs:1:2", trace: Script = {}): Trial => ({
+  ...runWith({ newNodes: ["new node"] }),
+  failures: messages.map((start) => ({
+    ...failureWith({ identity: panicked(start, { location }), ...trace }),
+    savedName: undefined,
+  })),
+});
+
+test("a panic that the old build has at the same place in other words is a bug of both builds", () => {
+  const [before, after] = ["the queue is closed", "the channel was dropped"];
+  const entries = entriesAfter(
+    ["old", panicking([before])],
+    ["new", panicking([after])],
+    ["mixed", panicking([before], undefined, { node: "old node" })],
+    ["mixed", panicking([after], undefined, { node: "new node" }), { ...SCENARIO, id: "other" }],
+  );
+  assert.deepEqual(
+    entries.map(({ state, name }) => `${state}: ${name}`),
+    [`in both: finding panic in a.rs: ${after}`, "differs: wording"],
+  );
+  assert.match(entries[0]?.evidence ?? "", /the queue is closed/);
+  assert.doesNotMatch(entries[1]?.what ?? "", /queue|channel/, "a public entry quotes no panic");
+});
+
+test("an old panic excuses a new one in other words only if nothing suggests another cause", () => {
+  const isExcused = (before: Trial, after: Trial, ...more: Parameters<typeof entriesAfter>) =>
+    entriesAfter(["new", after], ["old", before], ...more).some(
+      ({ name, state }) => state === "in both" && after.failures.some((one) => nameOf(findingOf(one)) === name),
+    );
+  const [closed, dropped] = [panicking(["closed"]), panicking(["dropped"])];
+  const other = { ...SCENARIO, id: "other" };
+  const unwrap = (error: string) => panicking([`called \`Result::unwrap()\` on an \`Err\` value: ${error}`]);
+  assert.equal(isExcused(closed, dropped), true);
+  for (const [why, excused] of Object.entries({
+    "another line": isExcused(panicking(["closed"], "a.rs:7:2"), dropped),
+    "another scenario": isExcused(panicking([]), dropped, ["old", closed, other]),
+    "the new build has the old panic too": isExcused(closed, dropped, ["new", closed, other]),
+    "a new node has it": isExcused(closed, dropped, ["mixed", panicking(["closed"], undefined, { node: "new node" })]),
+    "two new panics": isExcused(closed, panicking(["dropped", "corrupt"])),
+    "only the new one is fatal": isExcused(closed, panicking(["dropped"], undefined, { isFatal: true })),
+    "two payloads of unwrap()": isExcused(unwrap("Closed"), unwrap("Corrupt")),
+    "an unwrap() in the old build": isExcused(unwrap("Closed"), dropped),
+    "two payloads of expect()": isExcused(panicking(["no block: Closed"]), panicking(["no block: Corrupt"])),
+  }))
+    assert.equal(excused, false, why);
 });
