@@ -11,7 +11,7 @@ import type {
 } from "../model/backend/cluster.ts";
 import type { LinkCondition } from "../model/conditions.ts";
 import type { EventSink } from "../model/events/events.ts";
-import { finalPanics, type LoggedPanic, type Panic } from "../model/logs/log-text.ts";
+import { finalPanics, type LoggedPanic, type Panic, panicsIn } from "../model/logs/log-text.ts";
 import type { NodeStop } from "../model/node/node-stop.ts";
 import type { StartSettings } from "../model/node/start-settings.ts";
 
@@ -89,10 +89,15 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
     };
   }
 
-  /** Records that a node has exited and notifies the listeners. */
-  protected ended(exit: NodeEnd, stop?: NodeStop): void {
+  /**
+   * Records that a node has exited and notifies the listeners.
+   * @param sinceRequest the log since the node was asked to stop, because the stop can't have caused an earlier panic
+   */
+  protected ended(exit: NodeEnd, stop?: NodeStop, sinceRequest?: Iterable<string>): void {
     if (stop) {
-      const [first] = stop.code ? this.#finalPanics(exit.node, this) : [];
+      // This also keeps these panics from explaining the node's next crash.
+      const last = stop.code ? this.#finalPanics(exit.node, this) : [];
+      const [first] = stop.code && sinceRequest ? panicsIn(sinceRequest) : last;
       const panic = first && {
         ...(first.location !== undefined && { location: first.location }),
         message: first.message,

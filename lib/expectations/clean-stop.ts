@@ -88,7 +88,11 @@ function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, mayBePro
   if (panic) {
     const { location = null, message, values } = panic;
     const text = `panicked after ${request}${location === null ? "" : `, in ${location}`}: ${message}`;
-    return found("panic-at-stop", values ? `${text} (${values})` : text, { location, message, ...(values && { values }) });
+    return found("panic-at-stop", values ? `${text} (${values})` : text, {
+      location,
+      message,
+      ...(values && { values }),
+    });
   }
   if (outcome === "crashed") {
     return found("crash-at-stop", `ended with ${signal ?? `exit code ${code}`} after ${request}`, { code, signal });

@@ -406,7 +406,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
       "It examines every stop that a fault or a step requests, and also stops every node at the end of the run. A `logos` node gets SIGINT and is killed after 30 s, and other nodes get SIGTERM and are killed after 5 s.",
     ],
     misses: [
-      "The check ignores a stop that comes before the node has answered its first request.",
+      "The check ignores a stop that comes before the node has answered its first request. It leaves a panic from before the request to `log-errors`.",
       "Nodes aren't stopped at the end if you may want to keep them running, or if stopping would delete their pods. In a large network, the check stops 32 nodes at a time for at most 10 s, so it may not reach every node. Nodes that you attached to, and `nomos` nodes in containers, aren't checked.",
     ],
     violations: [

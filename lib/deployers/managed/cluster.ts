@@ -1,6 +1,7 @@
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
 import { Turns } from "../../core/turns.ts";
+import { attempt } from "../../host/files/attempt.ts";
 import { NO_RELAY_FAULTS, type RelayFaults } from "../../host/relay/protocol.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import { LogReader } from "../../host/run-folder/node-logs.ts";
@@ -81,6 +82,8 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
       this.filtered = async (name) => (this.node(name).state === "running" ? await relays.counts(name) : null);
     } else if (ownLinks) this.filtered = async (name) => (await this.member(name).driver.filtered?.()) ?? null;
     for (const { planned, bound, driver, rendered } of nodes) {
+      const log = nodeLog(folder, planned.name);
+      let bytesAtRequest = 0;
       const node = new ManagedNode({
         planned,
         bound,
@@ -93,7 +96,10 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
         buildOf: (settings) => plan.programs && access.render(planned, undefined, settings).build,
         revision: () => access.revision?.() ?? 0,
         connect: () => access.connect(bound, openTransport(bound)),
-        onEnd: (end, stop) => this.ended(end, stop),
+        onStopRequest: () => {
+          bytesAtRequest = attempt(() => statSync(log).size) ?? 0;
+        },
+        onEnd: (end, stop) => this.ended(end, stop, logLines(log, undefined, bytesAtRequest)),
       });
       this.add(planned.name, node);
     }

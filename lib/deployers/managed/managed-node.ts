@@ -32,6 +32,8 @@ export interface ManagedNodeOptions {
   connect(): NodeClient;
   /** Returns a counter that rises whenever the node's files must be generated again before its next start. */
   revision(): number;
+  /** Is called just before the node gets the signal that asks it to stop. */
+  onStopRequest(): void;
   onEnd(end: NodeEnd, stop?: NodeStop): void;
 }
 
@@ -89,6 +91,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
   }
 
   protected async stop(life: NodeLife, signal?: AbortSignal): Promise<void> {
+    this.#options.onStopRequest();
     await life.stop(signal);
   }
 

@@ -6,7 +6,14 @@ import { addToGroup, type Complaint, complaintIn, type LineGroup, stemOf } from 
 import { fingerprint } from "../../model/evidence/text.ts";
 import { asTextLine } from "../../model/logs/log-json.ts";
 import { isCutNote } from "../../model/logs/log-limit.ts";
-import { type LoggedPanic, panicIn, plainLine, shortened, timeOfLine, withFollowing } from "../../model/logs/log-text.ts";
+import {
+  type LoggedPanic,
+  panicIn,
+  plainLine,
+  shortened,
+  timeOfLine,
+  withFollowing,
+} from "../../model/logs/log-text.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";

@@ -23,15 +23,19 @@ export function eventLines(path: string): Generator<string> {
 /**
  * Yields the lines of a log file without their newlines; none if the file doesn't exist. Reads synchronously, because
  * virtual time must not pass in between.
+ * @param fromByte the bytes before this position are left out
  */
-export function* logLines(path: string, longest?: number): Generator<string> {
+export function* logLines(path: string, longest?: number, fromByte = 0): Generator<string> {
   const file = attempt(() => openRegular(path), ["ENOENT"]);
   if (file === null) return;
   try {
     const chunk = Buffer.alloc(CHUNK_BYTES);
     const decoder = new TextDecoder();
     let rest = "";
-    for (let read = readSync(file, chunk); read > 0; read = readSync(file, chunk)) {
+    let position = fromByte;
+    const readNext = () => readSync(file, chunk, 0, CHUNK_BYTES, position);
+    for (let read = readNext(); read > 0; read = readNext()) {
+      position += read;
       const lines = splitLines(rest + decoder.decode(chunk.subarray(0, read), { stream: true }), longest);
       rest = lines.pop() ?? "";
       yield* lines;

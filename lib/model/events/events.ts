@@ -155,9 +155,7 @@ export const EVENT_SCHEMAS = {
     /** Set if the node ended by itself while a step expected that, or while its disk was full. */
     allowed: v.optional(v.literal(true)),
     /** The panics that belong to an exit that a step expected. `time` is that of the line, in ms since 1970. */
-    panics: v.optional(
-      v.array(v.object({ ...loggedPanic.entries, time: v.optional(v.number()) })),
-    ),
+    panics: v.optional(v.array(v.object({ ...loggedPanic.entries, time: v.optional(v.number()) }))),
   }),
   /**
    * A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how.

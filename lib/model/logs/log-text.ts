@@ -179,10 +179,15 @@ export function finalPanics(log: Iterable<string>, afterLine = 0): { panics: Log
     if (++lines > afterLine) last.push(line);
     if (last.length > LAST_LINES) last.shift();
   }
-  const panics = last.map(plainLine).flatMap((line, i, plain) => {
-    const panic = panicIn(line, plain.slice(i + 1, i + 1 + REPORT_LINES));
+  return { panics: [...panicsIn(last)], lines };
+}
+
+/** Yields the panics of a log. */
+export function* panicsIn(log: Iterable<string>): Generator<LoggedPanic> {
+  for (const [written, following] of withFollowing(log)) {
+    const line = plainLine(written);
+    const panic = panicIn(line, following);
     const time = panic && timeOfLine(asTextLine(line));
-    return panic ? { ...panic, ...(time !== null && { time }) } : [];
-  });
-  return { panics, lines };
+    if (panic) yield { ...panic, ...(time !== null && { time }) };
+  }
 }

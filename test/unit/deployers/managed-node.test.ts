@@ -49,6 +49,7 @@ test("the backend delays a restart by the node kind's minimum downtime, and canc
     buildOf: () => undefined,
     links: () => [],
     connect: () => createNodeClient(place.name, silent),
+    onStopRequest: () => undefined,
     onEnd: () => undefined,
   });
   await node.startWithOthers();

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
+import { appendFileSync, mkdirSync } from "node:fs";
+import { dirname } from "node:path";
 import test from "node:test";
+import { ManagedCluster } from "../../../lib/deployers/managed/cluster.ts";
 import type { NodeExit } from "../../../lib/deployers/managed/driver.ts";
+import { nodeLog } from "../../../lib/deployers/managed/node-files.ts";
 import { NodeLife } from "../../../lib/deployers/managed/node-life.ts";
 import { cleanStop } from "../../../lib/expectations/clean-stop.ts";
 import { CLEAR_CONDITIONS } from "../../../lib/model/conditions.ts";
@@ -9,6 +13,7 @@ import { Excuses } from "../../../lib/model/evidence/judgement/excuses.ts";
 import { recognises } from "../../../lib/model/node/known-fault.ts";
 import type { NodeClient } from "../../../lib/model/node/node-client.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
+import { scratch } from "../../support/program.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const CLEAN = {
@@ -88,4 +93,39 @@ test("a backend distinguishes clean stops, crashes and kills, and reports no out
   assert.equal(await outcomeOf({ code: null, signal: "SIGKILL" }, "SIGKILL"), "killed");
   assert.equal(await outcomeOf({ code: 137, signal: null }), undefined);
   assert.equal(await outcomeOf({ code: null, signal: null, why: "the engine is gone" }), undefined);
+});
+
+test("a stop is blamed only for a panic after its request, however much the node logs", async (t) => {
+  const PANIC = "thread 'a' panicked at a.rs:1:2:\nboom\n";
+  const chatter = (lines: number) => "2026-01-01T00:00:00Z  INFO chain: größer\n".repeat(lines);
+  const panicOfStop = async (before: string, after: string) => {
+    const [plan, folder] = [planOf({ validators: 1, executors: 0 }), scratch(t)];
+    const log = nodeLog(folder, "validator-0");
+    mkdirSync(dirname(log), { recursive: true });
+    appendFileSync(log, before);
+    const { promise: exited, resolve } = Promise.withResolvers<NodeExit>();
+    const signal = async () => {
+      appendFileSync(log, after);
+      resolve({ code: 1, signal: null });
+      return true;
+    };
+    const driver = { start: async () => ({ handle: "pid 1", exited, signal, look: async () => ({ paused: false }) }) };
+    const run = new Recording(plan);
+    const clock = { now: () => 0, sleep: () => new Promise((done) => setImmediate(done)) };
+    const cluster = new ManagedCluster(
+      { plan, folder, clock, events: { emit: run.at.bind(run, 0) }, nodeKind: { program: {} } } as never,
+      {
+        nodes: [{ planned: plan.topology.nodes[0], driver, rendered: {} }],
+        access: { connect: () => ({ close: async () => undefined }) },
+        openTransport: () => undefined,
+      } as never,
+    );
+    await cluster.startAll(t.signal);
+    await cluster.control.stop("validator-0");
+    return (run.events.find((event) => event.type === "node.stopped") ?? assert.fail("no stop")).panic?.message;
+  };
+  for (const lines of [0, 3, 500]) {
+    assert.equal(await panicOfStop(PANIC + chatter(lines), chatter(1)), undefined, `${lines} lines`);
+    assert.equal(await panicOfStop(chatter(lines), PANIC + chatter(lines)), "boom", `${lines} lines`);
+  }
 });
