@@ -5,6 +5,7 @@ import type { Verdict } from "../../model/verdict.ts";
 import { isOfWording } from "../../nodes/logos/log-lines.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { type Screen, wrap } from "../../report/screen.ts";
+import { heightOf } from "../../report/shorten.ts";
 import { entriesOf, type Outcome } from "../../search/compare/outcome.ts";
 import { briefReason, briefRows, comparisonText, newBugsOf } from "../../search/compare/text.ts";
 import { bugList, type ListedBug, otherWays } from "../../search/explore/bug-list.ts";
@@ -89,14 +90,19 @@ interface Content {
   readonly rows: readonly Row[];
 }
 
+/** The rows of a usual terminal, without the one for the prompt. */
+const SCREEN_ROWS = 34;
+
 function oneScreen({ details, verdict, why, bugs, heading, rows }: Content, screen: Screen): string {
   const blocks = [
-    ...(isVerbose() ? details() : []),
     verdictLine(verdict, why, screen),
     bugList(bugs, screen),
     `${wrap(heading, screen.columns(), "")}\n${rowsText(rows, screen)}`,
-  ];
-  return `\n${blocks.filter(Boolean).join("\n")}`;
+  ].filter(Boolean);
+  // No bug may be left out to save rows, so repeat the verdict if the list pushes it off the screen.
+  const isTall = heightOf(blocks.join("\n").trimEnd().split("\n"), screen.columns()) > SCREEN_ROWS;
+  const all = [...(isVerbose() ? details() : []), ...blocks, isTall && blocks[0]];
+  return `\n${all.filter(Boolean).join("\n")}`;
 }
 
 function heading({ name, seconds, seed, clock, proofs, comparison }: SearchResult): string {
@@ -112,11 +118,11 @@ const DOUBTS: Readonly<Record<string, string | undefined>> = {
 };
 
 function listed(failure: ExploreResult["failures"][number] | Finding): ListedBug {
-  const { title, runs, shrunk, symptoms, otherFiles = [], harm, page, file } = failure;
+  const { title, runs, shrunk, symptoms, otherFiles = [], otherMessages = [], harm, page, file } = failure;
   const { failed = 0, runs: repeats = 0 } = shrunk?.rate ?? {};
   const others = new Set(symptoms.filter((name) => name !== checkOf(failure)));
   // Count merged findings too, because they may fail the same check and then add no symptom.
-  const ways = Math.max(others.size, otherFiles.length);
+  const ways = Math.max(others.size, otherFiles.length) + otherMessages.length;
   const rate = repeats > 0 ? `${failed} of ${counted(repeats, "run")}` : `seen in ${counted(runs, "run")}`;
   const doubt = DOUBTS[shrunk?.withRealProofs ?? "shown"];
   return {

@@ -32,7 +32,7 @@ import { nodeOf } from "./titles.ts";
 export const DIFFERENCES_FOLDER = "differences";
 
 type Place = Pick<FindingsOptions, "saved" | "session" | "setting"> & {
-  readonly findings: Pick<Findings, "addComparison">;
+  readonly findings: Pick<Findings, "addComparison" | "listDifferences">;
 };
 
 /**
@@ -53,6 +53,11 @@ export function withPages(outcome: Outcome, questions: Questions, place: Place):
     const page = described && writePage(entry, described, symptomsOf(entry, outcome), place);
     if (page) pages.set(entry, page);
   }
+  const confirmed = fresh.flatMap((entry) => [
+    entry,
+    ...symptomsOf(entry, outcome).filter(({ state }) => state === "new"),
+  ]);
+  place.findings.listDifferences(confirmed.map((entry) => ({ ...entry, page: pages.get(entry) })));
   const entries = outcome.entries.map((entry) => (pages.has(entry) ? { ...entry, page: pages.get(entry) } : entry));
   return { ...outcome, entries };
 }

@@ -2,7 +2,7 @@
 
 import { counted } from "../../model/evidence/text.ts";
 import { printable } from "../../report/printable.ts";
-import { paintFor, type Screen, widthOf } from "../../report/screen.ts";
+import { fit, paintFor, type Screen, widthOf } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
 
 export interface ListedBug {
@@ -23,11 +23,19 @@ export function otherWays(symptoms: number): string | false {
   return symptoms > 0 && `also seen in ${counted(symptoms, "other way")}`;
 }
 
+/** Breaks a line that is too long because of wide characters. Their scripts have no spaces at which to wrap. */
+function narrowed(line: string, columns: number): string[] {
+  if (widthOf(line) <= Math.max(columns, line.length)) return [line];
+  const start = fit(line, columns).slice(0, -1);
+  return [start, ...narrowed(line.slice(start.length), columns)];
+}
+
 /** @param bugs sorted with the worst first */
 export function bugList(bugs: readonly ListedBug[], screen: Screen): string {
   const paint = paintFor(screen);
   const columns = Math.max(40, screen.columns()) - INDENT;
-  const wrapped = (text = "") => (text ? clamp(shortIds(printable(text)), columns, MAX_LINES) : []);
+  const wrapped = (text = "") =>
+    text ? clamp(shortIds(printable(text)), columns, MAX_LINES).flatMap((line) => narrowed(line, columns)) : [];
   const beside = (left: string, right: string, painted = left) => {
     const gap = columns - widthOf(left) - widthOf(right);
     return right === "" ? (gap >= 0 ? painted : undefined) : gap >= 2 ? painted + " ".repeat(gap) + right : undefined;

@@ -2,7 +2,7 @@
 import { basename, relative } from "node:path";
 import type { StoredFinding } from "../store/memory.ts";
 import type { Failure } from "../triage/failure.ts";
-import { bugOf, keyOf, panicOf, withFormerName } from "../triage/identity.ts";
+import { bugOf, keyOf, restOf, withFormerName } from "../triage/identity.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 
 export class EarlierFindings {
@@ -11,7 +11,7 @@ export class EarlierFindings {
    */
   readonly known = new Map<string, string>();
   /**
-   * For each bug marked with `.fail`, the ends of its panic messages, which the bug's name leaves out. An item is
+   * For each bug marked with `.fail`, the parts of its messages that the bug's name leaves out. An item is
    * undefined if the message wasn't stored.
    */
   readonly #markedRests = new Map<string, (string | undefined)[]>();
@@ -31,8 +31,10 @@ export class EarlierFindings {
       for (const bug of bugs) this.records.set(bug, stored);
       for (const bug of known) {
         this.known.set(bug, basename(path).replace(/(\.scenario)?\.\w+$/, ""));
-        const shown = trial.failures.filter((one) => bugOf(one) === bug).flatMap((one) => panicOf(one)?.rest ?? []);
-        this.#markedRests.set(bug, [...(this.#markedRests.get(bug) ?? []), stored?.rest, ...session.hide(shown)]);
+        const shown = trial.failures.filter((one) => bugOf(one) === bug).flatMap((one) => restOf(one) ?? []);
+        // Earlier versions stored a long message without its last words.
+        const whole = session.hide(shown).filter((rest) => rest.startsWith(`${stored?.rest} `));
+        this.#markedRests.set(bug, [...(this.#markedRests.get(bug) ?? []), stored?.rest, ...whole]);
       }
       if (stored?.needsRestart) this.#needRestart.add(stored.bug);
     }
@@ -66,8 +68,8 @@ export class EarlierFindings {
 
   /** Returns the name of the saved scenario whose `.fail` mark covers this failure. */
   markOf(failure: Failure): string | undefined {
-    const rest = this.#options.session.hide(panicOf(failure)?.rest);
-    // A `.fail` mark covers only panics with the same full message, because one source line can panic for several
+    const rest = this.#options.session.hide(restOf(failure));
+    // A `.fail` mark covers only the same full message, because one source line or custom check can fail for several
     // reasons.
     if (this.#markedRests.get(bugOf(failure))?.every((marked) => (marked ?? rest) !== rest)) return undefined;
     const names = [...withFormerName(this.toldApart(failure)).map(bugOf), ...this.listing(failure)];

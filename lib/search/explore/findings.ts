@@ -18,7 +18,7 @@ import type { Failure } from "../triage/failure.ts";
 import type { Compared } from "../triage/finding-page.ts";
 import { fileNamesFor, inWords } from "../triage/finding-title.ts";
 import { type Harm, isPrivate, WORST_FIRST } from "../triage/harm.ts";
-import { bugOf, checkOf, keyOf, nameInRuns, panicOf, roleOf, sharedKeyOf } from "../triage/identity.ts";
+import { bugOf, checkOf, keyOf, nameInRuns, restOf, roleOf, sharedKeyOf } from "../triage/identity.ts";
 import type { LeadResult } from "../triage/lead.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import type { Trigger } from "../triage/story.ts";
@@ -32,12 +32,13 @@ import {
   type Group,
   hasOtherCrash,
   isBetterStart,
+  messageOf,
   pageFacts,
   type Sighting,
   takeStrangers,
   worthKeeping,
 } from "./group.ts";
-import { IndexFile } from "./index-file.ts";
+import { type Difference, IndexFile } from "./index-file.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 import { type ShrinkMeans, shrinkInto } from "./shrinking.ts";
 
@@ -64,6 +65,7 @@ export class Findings {
   readonly #openedBy = new WeakMap<Trial, string>();
   #savedRuns: readonly SavedRun[] = [];
   #leads: readonly LeadResult[] = [];
+  #differences: readonly Difference[] = [];
   readonly #options: FindingsOptions;
   readonly #index: IndexFile;
 
@@ -252,8 +254,10 @@ export class Findings {
     this.#earlier.add(runs);
     for (const { trial } of runs) this.#company.addRun(this.#withStoredNames(trial));
     for (const isOwn of [true, false]) {
-      for (const { path, trial, bugs } of runs) {
-        const bundles = this.bundlesOf(trial).filter(({ main }) => bugs.includes(bugOf(main)) === isOwn);
+      for (const { path, trial, bugs, known } of runs) {
+        // A failure that its file's mark doesn't cover has another message, and needs a file of its own.
+        const own = bugs.filter((bug) => !known.includes(bug));
+        const bundles = this.bundlesOf(trial).filter(({ main }) => own.includes(bugOf(main)) === isOwn);
         for (const bundle of bundles) this.#add(bundle, trial, { path, isOwn });
       }
     }
@@ -288,7 +292,22 @@ export class Findings {
     if (old && isStart) this.#dropFolder(old.folder);
     for (const one of before.kept) if (!group.kept.includes(one)) this.#dropFolder(one.run.folder);
     const isKept = group.kept.some((one) => one.run === run);
-    if (group.file.written && (isStart || isKept || group.symptoms.size > before.symptoms)) this.#writePage(group);
+    const hasNews = this.#addMessages(group, trial) || group.symptoms.size > before.symptoms;
+    if (group.file.written && (isStart || isKept || hasNews)) this.#writePage(group);
+  }
+
+  /** Notes the messages with which a run shows a group's bug. Returns true if one of them is new. */
+  #addMessages({ byMessage, file }: Group, { failures }: Trial): boolean {
+    const before = byMessage.size;
+    for (const failure of failures.filter((one) => bugOf(one) === bugOf(file.failure) && !one.trace?.known)) {
+      const rest = restOf(failure);
+      if (rest === undefined || byMessage.has(rest) || this.markOf(failure) !== undefined) continue;
+      byMessage.set(rest, failure);
+      // A search doesn't rewrite the page of an earlier finding, so the message would appear nowhere.
+      if (!file.written && rest !== restOf(file.failure))
+        this.#options.session.note(`the bug of ${file.shown} also shows as: ${messageOf(failure)}`);
+    }
+    return byMessage.size > before;
   }
 
   /** Removes the folder of a trial, unless another finding or an anomaly still refers to it. */
@@ -322,6 +341,7 @@ export class Findings {
     const path = ownFile ?? freePath(saved, ...fileNamesFor(session.hide(failure)));
     const isUnshrunk = !ownFile || memory?.awaitsShrinking(relative(saved, path)) === true;
     const resolved = resolvedIfValid(run.document, setting.planner);
+    const escapesMark = !ownFile && this.known.has(bugOf(failure));
     const group: Group = {
       ...run,
       file: new FailureFile(path, failure, setting, session, clock, run.document),
@@ -329,11 +349,12 @@ export class Findings {
       trial: "number" in origin ? origin.number : null,
       seconds: session.seconds,
       mayShrink: isUnshrunk && clock === session.workers.clock,
-      isNew: !this.#earlier.has(failure) && this.#earlier.listing(failure).length === 0,
+      isNew: escapesMark || (!this.#earlier.has(failure) && this.#earlier.listing(failure).length === 0),
       isSimulated: !resolved || setting.isSimulated(resolved.plan),
       joined: (ownFile && this.#earlier.records.get(bugOf(failure))?.joined) || {},
       runs: 0,
       symptoms: new Map(),
+      byMessage: new Map(),
       byError: new Map(),
       kept: [],
     };
@@ -411,7 +432,7 @@ export class Findings {
     memory?.describeFinding(relative(saved, file.path), {
       ...this.#ownSummaryOf(group, failuresOf(others)),
       key: sharedKeyOf(file.failure),
-      rest: session.hide(panicOf(file.failure)?.rest),
+      rest: session.hide(restOf(file.failure)),
       ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),
     });
   }
@@ -423,6 +444,12 @@ export class Findings {
     if (hasChanged) this.#writeIndex();
   }
 
+  /** Lists the new bugs of a comparison in the index of findings. */
+  listDifferences(differences: readonly Difference[]): void {
+    this.#differences = differences;
+    if (differences.length > 0) this.#writeIndex();
+  }
+
   #writeIndex(): void {
     const found = this.#all.map((group) => ({
       ...this.summaryOf(group),
@@ -431,7 +458,13 @@ export class Findings {
       isJoined: this.#headOf(group) !== group,
       path: group.file.path,
     }));
-    this.#index.write({ found, savedRuns: this.#savedRuns, seen: this.#seen, leads: this.#leads });
+    this.#index.write({
+      found,
+      savedRuns: this.#savedRuns,
+      seen: this.#seen,
+      leads: this.#leads,
+      differences: this.#differences,
+    });
   }
 
   /** Shrinks a finding and keeps its files up to date. The finding's real-time repeat continues in the queue. */

@@ -5,7 +5,7 @@ import { type FixedFault, faultsOf } from "../generate/document.ts";
 import { type FailureFile, isFinished, type PageFacts } from "../store/failure-file.ts";
 import type { Failure } from "../triage/failure.ts";
 import type { Compared } from "../triage/finding-page.ts";
-import { bugOf, keyOf, roleOf, troubleOf } from "../triage/identity.ts";
+import { bugOf, keyOf, restOf, roleOf, troubleOf } from "../triage/identity.ts";
 import type { Bundle } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import type { Shrunk } from "./shrinking.ts";
@@ -35,6 +35,8 @@ export interface Group {
   readonly isSimulated: boolean;
   /** The other failures with the same cause, by bug name. */
   readonly symptoms: Map<string, Failure>;
+  /** For each message that failures of this name have had, the first such failure. */
+  readonly byMessage: Map<string, Failure>;
   /** The findings that earlier versions merged into this one, each with the text of its scenario. */
   readonly joined: Readonly<Record<string, string>>;
   /** For each variant of this bug that is named after a logged warning or error, the first trial that showed it. */
@@ -135,7 +137,25 @@ export function takeStrangers({ file, shrunk, byError, symptoms, kept, isSimulat
   });
 }
 
-export function pageFacts({ build, symptoms, joined, kept, shrunk, compared }: Group): PageFacts {
+/** Returns the failures that have the name of a group's bug, but another message than its scenario shows. */
+export function namesakesOf({ byMessage, file }: Group): Failure[] {
+  return [...byMessage.keys()].sort().flatMap((rest) => (rest !== restOf(file.failure) && byMessage.get(rest)) || []);
+}
+
+export function messageOf({ trace, summary }: Failure): string {
+  return trace?.symptom ?? [summary, ...(trace?.details ?? []).slice(0, 1)].join(": ");
+}
+
+export function pageFacts(group: Group): PageFacts {
+  const { build, symptoms, joined, kept, shrunk, compared } = group;
   const otherRuns = kept.flatMap(({ run }) => run.folder ?? []);
-  return { build, elsewhere: [...symptoms.keys()].sort(), joined, otherRuns, shrunk, compared };
+  return {
+    build,
+    elsewhere: [...symptoms.keys()].sort(),
+    joined,
+    otherRuns,
+    shrunk,
+    compared,
+    namesakes: namesakesOf(group),
+  };
 }

@@ -8,6 +8,7 @@ import type { Harm } from "../triage/harm.ts";
 import { bugOf } from "../triage/identity.ts";
 import type { LeadResult } from "../triage/lead.ts";
 import { isUnedited } from "../triage/markdown.ts";
+import { leadSubject, nameOf } from "../triage/observations.ts";
 import { isDecided } from "../trial.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 
@@ -22,13 +23,25 @@ interface Found {
   readonly path: string;
 }
 
+/** A new bug or symptom that a comparison has confirmed. */
+export interface Difference {
+  readonly name: string;
+  readonly title?: string | undefined;
+  readonly harm?: Harm | undefined;
+  /** The displayed path of its page. Absent for a symptom, and if the page is that of a finding. */
+  readonly page?: string | undefined;
+}
+
 interface Content {
   readonly found: readonly Found[];
   readonly savedRuns: readonly SavedRun[];
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly seen: ReadonlySet<string>;
   readonly leads: readonly LeadResult[];
+  readonly differences: readonly Difference[];
 }
+
+const CONFIRMED = { state: "finding", why: "the comparison has confirmed it as a new bug" } as const;
 
 export class IndexFile {
   /** The displayed path; null until this search has written the file. */
@@ -47,7 +60,10 @@ export class IndexFile {
     const own = content.found
       .filter(({ isJoined }) => !isJoined)
       .map(({ isNew, ...one }): IndexEntry => ({ ...one, state: isNew ? "new" : "known" }));
-    const entries = [...own, ...this.#notShownAgain(content)];
+    const compared = content.differences.flatMap(({ name, title = name, harm, page }): IndexEntry[] =>
+      page === undefined ? [] : [{ state: "new", title, harm, path: resolve(session.folder, page) }],
+    );
+    const entries = [...own, ...compared, ...this.#notShownAgain(content)];
     const path = join(saved, INDEX_FILE);
     const isEdited = isTaken(path) && !isOwnFile(path, isUnedited);
     if (isEdited && !this.#isEdited)
@@ -58,7 +74,12 @@ export class IndexFile {
       ...entry,
       path: relative(saved, isTaken(pageOf(entry.path)) ? pageOf(entry.path) : entry.path),
     }));
-    const leads = content.leads.map((one) => ({ ...one, path: relative(saved, resolve(session.folder, one.file)) }));
+    const confirmed = content.differences.map(({ name }) => name);
+    const leads = content.leads.map((one) => ({
+      ...one,
+      ...(one.state === "open" && confirmed.includes(session.hide(nameOf(leadSubject(one)))) && CONFIRMED),
+      path: relative(saved, resolve(session.folder, one.file)),
+    }));
     writeFileAtomicallySync(path, findingIndex(linked, leads));
     this.shown = session.shown(path);
   }

@@ -23,7 +23,7 @@ import { leastRate, type Rate } from "../trial.ts";
 import type { Exploration } from "./exploring.ts";
 import type { Findings } from "./findings.ts";
 import { type Untried, untriedText } from "./first-round.ts";
-import type { Group } from "./group.ts";
+import { type Group, messageOf, namesakesOf } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
 import { verdictOf } from "./verdict.ts";
 
@@ -188,6 +188,7 @@ function groupResult(group: Group, findings: Findings) {
   const linked = file.evidence.otherBugs.filter((bug) => findings.groups.has(bug));
   const joined = findings.joinedTo(group).map((other) => other.file);
   const symptoms = [...group.symptoms.values(), ...joined.map(({ failure }) => failure)].map(checkOf);
+  const otherMessages = namesakesOf(group).map(messageOf);
   const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
   return {
     ...published(file.failure),
@@ -200,6 +201,7 @@ function groupResult(group: Group, findings: Findings) {
     symptoms,
     linked,
     ...(joined.length > 0 && { otherFiles: joined.map(({ shown }) => shown) }),
+    ...(otherMessages.length > 0 && { otherMessages }),
     steps: stepsInWords(file.written?.document ?? document, file.failure.expectation),
     file: file.shown,
     page: file.page,
@@ -355,6 +357,7 @@ function failureText(failure: ExploreResult["failures"][number], screen: Screen)
     ["finding", failure.title],
     ["seen", summary],
     ["also fails", [...new Set(failure.symptoms)].filter((name) => name !== checkOf(failure)).join(", ")],
+    ...(failure.otherMessages ?? []).map((text): Row => ["also seen", text]),
     ["other files", failure.otherFiles?.join(" "), "whole"],
     ["private", isPrivate(harm) ? `${HARMS[harm]}, so don't publish it` : null],
     ["cause", bug === checkOf(failure) ? null : bug],

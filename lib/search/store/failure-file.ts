@@ -44,7 +44,8 @@ export function isFinished(shrunk: { readonly end: string } | null | undefined):
   return shrunk?.end === "smallest" || shrunk?.end === "small";
 }
 
-export interface PageFacts extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns" | "compared"> {
+export interface PageFacts
+  extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns" | "compared" | "namesakes"> {
   /** The failures of the findings that were merged into this one. */
   readonly ofJoined?: readonly Failure[];
   /** Returns false for a trigger without which another run of the search has shown the bug. */
@@ -297,6 +298,7 @@ export class FailureFile {
       failure,
       symptoms: [...symptoms, ...ofJoined.filter((one) => !symptoms.map(bugOf).includes(bugOf(one)))],
       compared: given.compared,
+      namesakes: given.namesakes ?? [],
       elsewhere,
       joined,
       linked: otherBugs.flatMap((bug) => given.linkTo?.(bug) ?? []),

@@ -32,7 +32,7 @@ const FindingSchema = v.object({
   unshrunk: v.optional(v.string()),
   /** The bug's name without details that vary between runs, such as the preceding warning or fault. */
   key: v.optional(v.string()),
-  /** The rest of the panic's message. The bug's name has only its start. */
+  /** The rest of a panic's message, or the digest of a custom check's words. The bug's name has neither. */
   rest: v.optional(v.string()),
   title: v.optional(v.string()),
   harm: v.fallback(v.optional(v.picklist(WORST_FIRST)), undefined),

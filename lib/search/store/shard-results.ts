@@ -77,6 +77,7 @@ const failure = v.object({
   symptoms: strings,
   linked: strings,
   otherFiles: strings,
+  otherMessages: strings,
   page: v.nullish(v.string()),
   folder: v.nullish(v.string()),
   command: v.optional(v.string()),

@@ -10,6 +10,7 @@
  *
  * Each failure then gets the evidence for its page, from the violation that shows it best.
  */
+import { digestOf } from "../../core/canonical-json.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
 import { type Culprit, talliesOf } from "../../expectations/diagnosis/culprits.ts";
@@ -21,6 +22,7 @@ import { findWindow } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
 import { complaintIn, stemOf } from "../../model/evidence/log-groups.ts";
 import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
+import { plainLine } from "../../model/logs/log-text.ts";
 import type { UsualError } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Violation } from "../../model/verdict.ts";
@@ -104,7 +106,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
 function ofWorkload(failure: Failure, { events }: Remains): Failure {
   const ended = events.filter((event) => event.type === "workload.ended");
   const { unplaced = failure.summary } = ended.find(({ why }) => why === failure.summary) ?? {};
-  const title = `the workload ${failure.expectation} fails with ${quoted(unplaced)}`;
+  const title = `the workload ${failure.expectation} fails with ${quoted(plainLine(unplaced))}`;
   return { ...failure, identity: { kind: "rule" }, trace: { title } };
 }
 
@@ -159,11 +161,27 @@ function brokenLimit(own: Case): Traced {
   const culprit = culprits.find(isNodeAtFault);
   // Date the failure at the last sample that broke the limit, because a later fault can't be its trigger.
   const badAt = culprits.flatMap(({ topic, lastAt }) => (topic === "samples" ? lastAt : []));
+  const hasOnlyWords = !BUILT_IN_EXPECTATIONS.has(judged.kind) && failure.finding === "";
   return {
-    identity: { kind: "rule", variant: named(undefined, own).variant },
+    identity: {
+      kind: "rule",
+      variant: named(undefined, own).variant,
+      ...(hasOnlyWords && { rest: digestOfWords(judged) }),
+    },
     node: culprit?.node ?? undefined,
     atMs: culprit?.firstAt ?? (badAt.length > 0 ? Math.max(...badAt) : undefined),
   };
+}
+
+/** Digests a check's messages without numbers, ids, nodes, and the grammar that changes with their count. */
+function digestOfWords({ summary, findings, details }: JudgedExpectation): string {
+  const own = findings.filter((line) => !details?.some(({ text }) => text === line));
+  const words = plainLine([summary, ...own].join(" "))
+    .replace(/[\w-]+/g, (word) =>
+      /\d|^([a-f]{8,}|and|is|are|was|were|has|have)$/i.test(word) ? "" : word.replace(/e?s?$/, ""),
+    )
+    .split(/[\s,.:;]+/);
+  return digestOf([...new Set(words.filter(Boolean))]);
 }
 
 /** Returns the failure for one cause, with the evidence that its report page and shrinking need. */
@@ -262,9 +280,12 @@ function named(
   { failure: { expectation, finding, summary }, judged, remains }: Case,
 ): Omit<Named, "way"> & { readonly variant?: Variant | undefined } {
   if (!BUILT_IN_EXPECTATIONS.has(judged.kind)) {
-    if (!violation) return { title: `the check ${expectation} fails with ${quoted(summary)}` };
+    if (!violation) return { title: `the check ${expectation} fails with ${quoted(plainLine(summary))}` };
     const { kind, title = `the check ${expectation} finds ${kind}` } = violation;
-    return kind === finding ? { title } : { title, variant: { by: "custom rule", rule: kind } };
+    return {
+      title: plainLine(title),
+      ...(kind !== finding && { variant: { by: "custom rule", rule: kind } }),
+    };
   }
   const end = brokenEnd(judged, finding);
   const ofRange: Named | undefined = end && { title: `the figure "${finding}" is ${end}`, way: end };

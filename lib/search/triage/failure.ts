@@ -18,6 +18,7 @@ import {
   isSameBug,
   type Panic,
   panicOf,
+  restOf,
   roleOf,
   sharedKeyOf,
   troubleOf,
@@ -94,13 +95,14 @@ export function published<One extends Failure>(failure: One) {
   return { ...failure, formerly: withFormerName(failure)[1]?.finding, trace };
 }
 
-/** Returns true if a failure reproduces the wanted one. The crash, the variant and the typical warning must match. */
+/** Returns true if a failure reproduces the wanted one. The crash, variant, words and typical warning must match. */
 export function isSame(failure: Failure, wanted: Failure): boolean {
   if (wanted.identity && variantName(failure) !== variantName(wanted)) return false;
   // The same error message means the same bug, even if another request triggered it.
   if (variantOf(wanted)) return failure.expectation === wanted.expectation;
   if (!withFormerName(failure).map(checkOf).includes(checkOf(wanted))) return false;
   if (roleOf(wanted) === "crash") return isSameBug(failure, wanted);
+  if (restOf(wanted) !== undefined) return restOf(failure) === restOf(wanted);
   const warning = troubleOf(wanted)?.warning;
   return warning === undefined || failure.trace?.signs?.includes(warning) === true;
 }

@@ -50,6 +50,8 @@ export interface FindingFacts {
   /** The run's further failures with the same cause, and the names of those that only other runs had. */
   readonly symptoms: readonly Failure[];
   readonly elsewhere?: readonly string[];
+  /** The failures that have this bug's name, but another message. */
+  readonly namesakes?: readonly Failure[];
   /** The other findings that the run shows. Each path is relative to the page. */
   readonly linked: readonly { readonly title: string; readonly path: string }[];
   /** The scenarios of the findings that have joined this one, by their bugs. */
@@ -103,6 +105,7 @@ export function findingPage(facts: FindingFacts): string {
       `- Build: ${code(build)}`,
     ].join("\n"),
     ...(trace ? [...backtrace(trace), ...timeline(trace, roleOf(failure)), ...logs(trace, roleOf(failure))] : []),
+    ...otherMessages(facts),
     ...symptoms(facts),
     ...comparedSymptoms(facts),
     ...linkedFindings(facts),
@@ -225,6 +228,15 @@ function logs({ node, knownFaults = [], clues, logLines = [], atMs }: Trace, rol
     "## Logs",
     ...(isPlain || parts.length === 0 ? ["Healthy nodes log the same kinds of line, including any errors."] : []),
     ...parts,
+  ];
+}
+
+function otherMessages({ namesakes = [] }: FindingFacts): string[] {
+  if (namesakes.length === 0) return [];
+  return [
+    "## Other messages",
+    "The same check or source line has also failed with these messages. Each may be another bug, so a mark of this finding doesn't cover them.",
+    ...namesakes.map((one) => block(shortIds(actual(one).join("\n")))),
   ];
 }
 

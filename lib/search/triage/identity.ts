@@ -33,6 +33,8 @@ interface BrokenRule {
   readonly kind: "rule";
   /** Distinguishes bugs that fail one check with the same kind of finding. */
   readonly variant?: Variant | undefined;
+  /** The digest of a custom check's words, if the check names no rule. Only those words tell its bugs apart. */
+  readonly rest?: string | undefined;
 }
 
 export type Variant =
@@ -96,6 +98,11 @@ export function roleOf({ identity }: Pick<Identified, "identity"> = {}): Role {
 
 export function panicOf({ identity }: Pick<Identified, "identity"> = {}): Panic | undefined {
   return identity?.kind === "panic" ? identity : undefined;
+}
+
+/** Returns the part of a failure's message that its name leaves out, and that tells bugs of one name apart. */
+export function restOf({ identity }: Pick<Identified, "identity">): string | undefined {
+  return identity?.kind === "panic" || identity?.kind === "rule" ? identity.rest : undefined;
 }
 
 export function variantOf({ identity }: Pick<Identified, "identity">): Variant | undefined {
@@ -216,8 +223,13 @@ export const STORED_MATCHES: readonly ((stored: StoredIdentity, failure: Identif
   ({ bug, rest }, failure) =>
     (rest === undefined || rest === panicOf(failure)?.rest) &&
     portable(bug) === portable(bugOf(failure)) &&
-    !GENERIC_PANIC.test(bug),
+    (!GENERIC_PANIC.test(bug) || namesError(bug, rest)),
 ];
+
+/** The `unwrap` of a result quotes its error after the word "value", so its message is as specific as that error. */
+function namesError(bug: string, rest = ""): boolean {
+  return bug.includes("Result::unwrap(") && rest.startsWith("value ");
+}
 
 /** Returns the name that earlier versions gave the trouble of one node; undefined for any other failure. */
 export function formerBugOf(failure: Identified): string | undefined {

@@ -66,8 +66,12 @@ export function findingOf(failure: Failure): Observation {
   return { ...findingNamed(bugOf(failure), panicOf(failure)?.rest), failure };
 }
 
+export function leadSubject({ id }: Pick<Lead, "id">): Observation {
+  return { topic: "lead", subject: portable(id), value: "" };
+}
+
 export function leadNamed(lead: Lead): Observation {
-  return { topic: "lead", subject: portable(lead.id), value: "", lead };
+  return { ...leadSubject(lead), lead };
 }
 
 /** Returns the observations of a run. It leaves out the failures that are only symptoms of another one. */

@@ -62,6 +62,18 @@ test("a comparison with five new bugs fits one screen, and begins with the faile
   );
 });
 
+test("the verdict is repeated at the end if the bugs push it off the screen", () => {
+  const lines = linesOf(outcomeWith(Array.from({ length: 20 }, (_, i) => finding(i))));
+  assert.deepEqual([lines[0], lines.at(-1)], ["FAILED  20 new bugs", "FAILED  20 new bugs"]);
+  assert.equal(linesOf(outcomeWith([finding(1)])).filter((line) => line.startsWith("FAILED")).length, 1);
+});
+
+test("a title with wide characters stays whole and within the screen's columns", () => {
+  const lines = linesOf(outcomeWith([finding(1, { title: `The check fails with "${"索引".repeat(32)}"` })]));
+  assert.equal(heightOf(lines, 100), lines.length);
+  assert.equal(lines.join("").match(/索|引/g)?.length, 64);
+});
+
 const TIP: Entry = { state: "undecided", name: "value GET /info tip", symptomOf: "finding 1" };
 
 test("the other symptoms of a bug are counted in the terminal, and named on the comparison's page", () => {

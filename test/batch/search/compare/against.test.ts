@@ -588,7 +588,10 @@ test("a response that differs between builds gets a report with the request and 
 
 test("a comparison saves a scenario that reproduces an error that only the new build logs", async (t) => {
   const result = await comparing(t)(buggy("keep-logging-errors"), HEALTHY, SECOND_SHARD);
-  const { job } = await pageOf(/^lead /, result);
+  const { job, page } = await pageOf(/^lead /, result);
+  const index = readFileSync(resolve(page, "../../index.md"), "utf8");
+  assert.ok(index.includes(`](differences/${basename(page)})`), index);
+  assert.doesNotMatch(index, /No check has failed/);
   const verdictOn = async (side: "old" | "new") => {
     const programs = [result.comparison.builds[side]];
     return (await shared.session.workers.run({ ...job, programs }, AbortSignal.timeout(300_000))).verdict;

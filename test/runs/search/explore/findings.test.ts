@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
 import { nodeFolder } from "../../../../lib/deployers/managed/node-files.ts";
+import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
 import { scenario } from "../../../../lib/index.ts";
+import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { Findings } from "../../../../lib/search/explore/findings.ts";
 import { savedRun } from "../../../../lib/search/explore/saved-scenarios.ts";
 import { coverageOf } from "../../../../lib/search/generate/coverage.ts";
@@ -15,7 +17,8 @@ import { Experiments } from "../../../../lib/search/shrink/experiments.ts";
 import { repeated } from "../../../../lib/search/shrink/repeated.ts";
 import { FailureFile } from "../../../../lib/search/store/failure-file.ts";
 import { Memory } from "../../../../lib/search/store/memory.ts";
-import type { Failure } from "../../../../lib/search/triage/failure.ts";
+import { traced } from "../../../../lib/search/triage/causes.ts";
+import { type Failure, failuresOf, isSame } from "../../../../lib/search/triage/failure.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { dropIdleState } from "../../../../lib/search/workers/remains.ts";
 import { astray, caused, panicked, type Script } from "../../../support/failures.ts";
@@ -202,6 +205,100 @@ test("marking one panic as an expected failure (.fail) doesn't cover another pan
   assert.deepEqual([second.isNew(panic("InsufficientBalance")), second.isNew(panic("InvalidProof"))], [false, true]);
   const both = ["InsufficientBalance", "InvalidProof"].flatMap((rest) => panic(rest).failures);
   assert.ok(second.isNew(failing("2", both)), "not even in the same run");
+});
+
+/** Returns a trial in which a check fails, with the identity that a search gives to the failure. */
+function judgedTrial(kind: string, more: Partial<JudgedExpectation>): Trial {
+  const judged = { kind, expectation: kind, summary: kind, figures: {}, limits: {}, findings: [], ...more };
+  const expectations = [{ outcome: "failed", ...judged } as const];
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const remains = { plan, events: [], expectations, history, complaints: [], usualErrors: [] };
+  return failing("1", traced(failuresOf({ verdict: "failed", ...remains }, remains), remains));
+}
+
+const indexer = (summary: string, ...findings: string[]) => judgedTrial("indexer", { summary, findings });
+const marked = (trial: Trial): Trial => ({ ...trial, expectedFailure: { reason: "tracked" } });
+const onlyName = ({ groups }: Findings) => basename([...groups.values()][0]?.file.path ?? "", ".scenario.ts");
+
+function unwraps(line: number, ...errors: string[]): Trial {
+  const violations = errors.map((error) => ({
+    ...{ kind: "panic", text: error, node: "validator-1", atMs: 9_000 },
+    fields: { location: `db/src/a.rs:${line}:1`, message: `called \`Result::unwrap()\` on an \`Err\` value: ${error}` },
+  }));
+  return judgedTrial("log-errors", { violations });
+}
+
+for (const [what, own, other, text] of [
+  ["custom check", indexer("a header is missing"), indexer("money was minted"), /money was minted/],
+  ["list of problems", indexer("1 problem", "no header"), indexer("1 problem", "money was minted"), /money was minted/],
+  ["comparison", indexer("balance < limit"), indexer("balance > limit"), /balance > limit/],
+  ["source line", unwraps(5, "Io(DiskFull)"), unwraps(5, "Corrupt(BadChecksum)"), /BadChecksum/],
+] as const) {
+  test(`another message of one ${what} is on the finding's page, and the finding's mark doesn't cover it`, async (t) => {
+    const { begin, read } = await searches(t);
+    const first = begin();
+    first.add(own, 1);
+    first.add(other, 2);
+    const name = onlyName(first);
+    assert.equal(first.groups.size, 1);
+    assert.match(read(`${name}.md`), text);
+    assert.ok(!isSame(must(other.failures[0], "a failure"), must(own.failures[0], "a failure")), "shrinking keeps it");
+
+    const second = begin({ [name]: marked(own) });
+    assert.deepEqual([second.groups.size, second.isNew(own), second.isNew(other)], [0, false, true]);
+
+    const third = begin({ [name]: marked(other) });
+    assert.deepEqual([third.groups.size, [...third.groups.values()][0]?.isNew], [1, true], "nor in the marked file");
+    assert.match(read(`${onlyName(third)}.md`), text);
+    assert.equal(begin({ [name]: marked(own), [onlyName(third)]: marked(other) }).groups.size, 0);
+  });
+}
+
+test("a mark covers a custom check's message with other numbers, ids and nodes", async (t) => {
+  const { begin } = await searches(t);
+  const [first, own] = [begin(), indexer("validator-0: 1 block is missing after deadbeefcafe")];
+  first.add(own, 1);
+  const other = indexer("validator-0, validator-1 and executor-0: 3 blocks are missing after 0x9f31aa07bc11");
+  assert.ok(!begin({ [onlyName(first)]: marked(own) }).isNew(other));
+});
+
+test("a finding's page has both panics that one run shows at one source line", async (t) => {
+  const { begin, read } = await searches(t);
+  const findings = begin();
+  findings.add(unwraps(5, "Io(DiskFull)", "Corrupt(BadChecksum)"), 1);
+  assert.match(read(`${onlyName(findings)}.md`), /DiskFull.*## Other messages.*BadChecksum/s);
+});
+
+test("a mark follows an unwrap to another line only if the message names the same error", async (t) => {
+  const findingsAfter = async (before: string, after: string) => {
+    const { begin } = await searches(t);
+    const first = begin();
+    first.add(unwraps(5, before), 1);
+    return begin({ [onlyName(first)]: marked(unwraps(9, after)) }).groups.size;
+  };
+  assert.equal(await findingsAfter("Io(DiskFull)", "Io(DiskFull)"), 0);
+  assert.equal(await findingsAfter("Io(DiskFull)", "Corrupt(BadChecksum)"), 1);
+  assert.equal(await findingsAfter("()", "()"), 1);
+});
+
+test("colour codes in a check's summary stay out of the finding's title and file name", async (t) => {
+  const { begin, read } = await searches(t);
+  const findings = begin();
+  findings.add(indexer("\u001b[31mindex\u001b[0m lost"), 1);
+  assert.match(read("check-indexer-fails-index-lost.md"), /^# .*fails with "index lost"\n/);
+});
+
+test("the index lists a bug that only a comparison has confirmed, and its lead is no longer open", async (t) => {
+  const { begin, read, saved } = await searches(t);
+  const findings = begin();
+  mkdirSync(saved, { recursive: true });
+  const lead = { kind: "error", text: "", state: "open", why: "not run again", trials: 1, folder: null } as const;
+  findings.listLeads(["supply", "other"].map((id) => ({ ...lead, id, file: `found/leads/${id}.ts`, command: "" })));
+  findings.listDifferences([
+    { name: "lead supply", title: "The supply is wrong", page: "found/differences/supply.md" },
+  ]);
+  assert.match(read("index.md"), /\*\*new\*\* .*\[The supply is wrong\]\(differences\/supply\.md\)/);
+  assert.match(read("index.md"), /\| finding \| \[supply\].*confirmed.*\n\| \*\*open\*\* \| \[other\]/);
 });
 
 test("two panics of one source line share a finding, which has the symptoms of both", async (t) => {
