@@ -36,7 +36,9 @@ import { variants } from "../../../support/repeats.ts";
 import { writeBuggy } from "../../../support/search.ts";
 import { openSearch } from "../../../support/search-session.ts";
 
+/** The runs outside the trials take this seed. With about one seed in 100, a node is unlucky enough to get a warning. */
 const SMALL = scenario("small")
+  .seed("1")
   .topologyWith((t) => t.networkFull().validators(3))
   .withRunDuration("30s")
   .exploreWith({ nodes: 3, faultCount: 0 })
@@ -125,6 +127,7 @@ test("a build that is compared with itself forms one chain in a mixed network", 
 
 test("if one build wins no slot in a network of both builds, the comparison leaves their compatibility undecided, and reports no anomaly", async (t) => {
   const uneven = scenario("small")
+    .seed("1")
     .topologyWith((nodes) => nodes.networkFull().validators(3).stake(0, 1_000_000).stake(1, 1).stake(2, 1))
     .withRunDuration("30s")
     .exploreWith({ nodes: 3, faultCount: 0 })
@@ -135,6 +138,7 @@ test("if one build wins no slot in a network of both builds, the comparison leav
 
 test("compared builds run in separate networks if there aren't two validators whose responses can be compared", async (t) => {
   const pair = scenario("small")
+    .seed("1")
     .topologyWith((nodes) => nodes.networkFull().validators(1).executors(1))
     .withRunDuration("30s")
     .exploreWith({ nodes: 2, faultCount: 0 })
@@ -292,10 +296,12 @@ test("if two trials show that neither build supports a search theme, the compari
 
 test("a comparison lists a search theme that only the old build supports as its first difference", async (t) => {
   const outcome = await lackingTheme(t, false);
-  assert.deepEqual(briefRows(outcome)[0]?.slice(0, 2), [
-    "differs",
-    "theme invalid-blocks: only the old build supports it, so it isn't tested: unknown names",
-  ]);
+  assert.deepEqual(
+    briefRows(outcome)
+      .find(([, text]) => text)
+      ?.slice(0, 2),
+    ["differs", "theme invalid-blocks: only the old build supports it, so it isn't tested: unknown names"],
+  );
 });
 
 test("a comparison can't decide whether a crash is new if it appeared only during shrinking, because the old build hasn't run that scenario", async (t) => {
@@ -354,6 +360,7 @@ test("a comparison uses a smaller scenario than the original to decide whether a
 
 test("a comparison fails if the builds report different balances on the same chain, and quotes both", async (t) => {
   const paying = scenario("small")
+    .seed("1")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
     .wallet("alice", { notes: [500] })
     .withRunDuration("30s")
@@ -476,6 +483,7 @@ test("builds of one executable are identical only if their genesis tools and tem
 
 test("a trial that is rerun with an upgrade schedules the upgrade after the other faults, so that it isn't skipped", () => {
   const { document } = scenario("small")
+    .seed("1")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
     .withRunDuration("90s")
     .build();
@@ -566,6 +574,7 @@ async function pageOf(
 
 test("a response that differs between builds gets a report with the request and both responses, and a scenario with both builds", async (t) => {
   const paying = scenario("small")
+    .seed("1")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
     .wallet("alice", { notes: [500] })
     .withRunDuration("30s")
