@@ -32,11 +32,12 @@ test("the summary command ignores the run folders of trials that a killed search
   const cwd = scratch(t);
   await using _session = sessionIn(cwd);
   const out = join(cwd, ".nomos-run");
-  for (const name of readdirSync(out)) {
+  const folders = readdirSync(out).filter((name) => name !== ".gitignore");
+  for (const name of folders) {
     const run = join(out, name === "runs" ? "" : name, "runs/sim-1");
     mkdirSync(run, { recursive: true });
     writeFileSync(join(run, "events.ndjson"), "");
   }
-  assert.equal(readdirSync(out).length, 2);
+  assert.equal(folders.length, 2);
   assert.deepEqual(storedIn(out).runs, [join(out, "runs/sim-1")]);
 });
