@@ -38,10 +38,10 @@ const MAX_ITEMS = { usual: 16, last: 128 } as const;
  */
 const BRIEF_CLIENTS = 24;
 /**
- * The wallet for sample requests that fund a payment. A node reserves one note for each payment. The notes have
- * different values, so that all nodes choose the same note.
+ * The wallet for sample requests that fund a payment. A node reserves one note for each payment. A wallet may choose
+ * any note, so all have the same value: the change then shows only the fee.
  */
-export const PROBE_WALLET = { name: "probes", notes: Array.from({ length: 8 }, (_, i) => 1_000_000 + i) };
+export const PROBE_WALLET = { name: "probes", notes: Array.from({ length: 8 }, () => 1_000_000) };
 
 interface Question {
   readonly route: RouteSample;

@@ -10,6 +10,7 @@ import { programsFor } from "../../../../lib/search/compare/places.ts";
 import type { Usage } from "../../../../lib/search/compare/resources.ts";
 import { costlierIn } from "../../../../lib/search/compare/resources.ts";
 import { mismatchesOf } from "../../../../lib/search/compare/same-chain.ts";
+import { PROBE_WALLET } from "../../../../lib/search/compare/sampler.ts";
 import { fixedFault, withFaults } from "../../../../lib/search/generate/document.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 
@@ -25,6 +26,16 @@ function mismatches(old: Answer, mine: Answer, route: Partial<RouteSample> = {})
     ({ fails, topic, subject, values }) => `${fails ? "fails" : "differs"} ${topic} ${subject}: ${values.join(" | ")}`,
   );
 }
+
+test("a wallet may choose another note to fund a payment, but may not take another fee", () => {
+  const route = LOGOS_SAMPLES.find(({ path }) => path === "/wallet/fund");
+  const funded = (note: number, fee: number) => {
+    const change = { value: Number(PROBE_WALLET.notes[note]) - fee };
+    return answer({ funded_tx: { ops: [{ opcode: 0, payload: { inputs: [`note-${note}`], outputs: [change] } }] } });
+  };
+  assert.deepEqual(mismatches(funded(0, 800), funded(7, 800), route), []);
+  assert.equal(mismatches(funded(0, 800), funded(7, 801), route).length, 1);
+});
 
 test("a value that differs between two builds' responses fails at any depth, and both values are quoted", () => {
   const id = "a".repeat(64);
