@@ -1,4 +1,4 @@
-/** Tells whether a logged error coincides with a stop, a full disk or a fault. */
+/** Tells whether a logged error coincides with a stop, a full disk, a fault or a change of role. */
 
 import type { RunEvent } from "../../model/events/events.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
@@ -26,6 +26,18 @@ export function ranOn(events: readonly RunEvent[], node: string, t: number): boo
     );
     return from <= t && t <= Math.min(one.t + CLOCK_SLACK_MS, next?.t ?? Infinity);
   });
+}
+
+/**
+ * Returns true if a node's API shows that it became a core node of Blend around time `t`. Its edge service then ends on
+ * purpose. If the run ended before the next look, the node's declaration is enough.
+ */
+export function becameCore(events: readonly RunEvent[], node: string, t: number): boolean {
+  const views = events.filter((one) => one.type === "blend.seen").filter((one) => one.node === node);
+  const before = views.findLast((one) => one.t <= t - CLOCK_SLACK_MS);
+  const after = views.find((one) => one.t >= t + CLOCK_SLACK_MS);
+  if (!before || before.isCore) return false;
+  return after?.isCore ?? before.providers.some(({ provider }) => provider === node);
 }
 
 /** Returns a predicate for times that lie in the judged window and have no fault shortly before them. */

@@ -19,7 +19,7 @@ import type { Violation } from "../../model/verdict.ts";
 import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";
 import { countOf, errorViolation, type FaultsAt, type Group, panicViolation } from "./findings.ts";
 import { missedTransactions, ownTransactions } from "./lacked-transactions.ts";
-import { foldCalmTimes, ranOn } from "./moments.ts";
+import { becameCore, foldCalmTimes, ranOn } from "./moments.ts";
 
 /** A node may still work on the test peer's last message this long after it, in ms. */
 const LINGERS_MS = 15_000;
@@ -187,7 +187,7 @@ class Errors {
       if (this.#isCalm(t)) addToGroup(this.#calmGroups, first, { node, t }, usual.name);
       return addToGroup(this.#usualGroups, first, { node, t }, usual.name);
     }
-    const endsService = nodeKind.serviceEnded?.test(first.message) === true && ranOn(events, node, t);
+    const endsService = this.#isUnplannedEnd(first.message, node, t) && ranOn(events, node, t);
     if (endsService) this.#ofEndedService.add(first);
     const lacksOwnTx = lacked === "own";
     if (lacksOwnTx) this.#ofOwnTx.add(first);
@@ -202,9 +202,14 @@ class Errors {
     const program = (own.findLast((start) => start.t <= t) ?? own[0])?.program?.name;
     if (program === undefined || this.#wordings.size >= MOST_WORDINGS) return;
     const stem = stemOf(shortened(template));
-    const isGrave = this.#isGrave(message) || this.#ctx.nodeKind.serviceEnded?.test(message);
+    const isGrave = this.#isGrave(message) || this.#isUnplannedEnd(message, node, t);
     const wording = { program, module, stem, ...(isGrave && { isGrave }), ...(isKnown && { isKnown }) };
     this.#wordings.set(`${program} ${module} ${stem} ${isKnown}`, wording);
+  }
+
+  #isUnplannedEnd(message: string, node: string, t: number): boolean {
+    const { nodeKind, recorded = [] } = this.#ctx;
+    return nodeKind.serviceEnded?.test(message) === true && !becameCore(recorded, node, t);
   }
 
   #isGrave(message: string): boolean {

@@ -404,6 +404,18 @@ test("the edge service of Blend may end when its node becomes a core node, but f
   assert.equal(edgeEnds("NetworkIsTooSmall(1)", "Network is too small: 1").outcome, "failed");
 });
 
+test("a service that ends in unknown words fails no run if its node became a core node at that time", () => {
+  const providers = [{ provider: "validator-0", created: 0, active: 2, withdrawn: null, nonce: 0 }];
+  const outcomeAt = (second: number) => {
+    const before = (recording: Recording) => {
+      for (const t of [22_000, 28_000, 34_000, 40_000])
+        recording.at(t, "blend.seen", { node: "validator-0", start: 1, slot: 1, isCore: t > 30_000, providers });
+    };
+    return judge([[ended(second)]], { before }).outcome;
+  };
+  assert.deepEqual([25, 30, 37].map(outcomeAt), ["failed", "passed", "failed"]);
+});
+
 test("a service may end while its node stops or has a full disk, but not after the node has restarted", () => {
   const node = "validator-0";
   const restarted = (recording: Recording) =>
