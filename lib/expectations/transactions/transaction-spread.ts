@@ -37,6 +37,8 @@ interface Stuck {
   readonly peer: string;
   /** False if the receiving node has made a block since, so that it may have had the transaction and removed it. */
   readonly isCertain: boolean;
+  /** True if the holder has other neighbours, but none of them could relay the transaction at that time. */
+  readonly lacksRelay: boolean;
   readonly acceptedAt: number;
   /** The period in which it was stuck. */
   readonly from: number;
@@ -77,7 +79,8 @@ export function unspread(tracing: Tracing): Loss[] {
     const firstAt = smallest(cases.map(({ acceptedAt }) => acceptedAt));
     const before = own.filter(({ t }) => t > (restart?.t ?? 0) + GRACES.connect.ms && t < firstAt);
     const slotsBefore = new Set(before.map(({ t }) => slotAt(window, t))).size;
-    const fields = { transactions: txs.length, ...(restart && { downMs: restart.downMs, slotsBefore }) };
+    const lacksRelay = cases.every((one) => one.lacksRelay);
+    const fields = { transactions: txs.length, ...(restart && { downMs: restart.downMs, slotsBefore, lacksRelay }) };
     return [{ finding: { kind, text, node, ...lateIn(worst), fields }, txs }];
   });
 }
@@ -131,8 +134,11 @@ function stuckFinder(
         const near = holders.filter((node) => neighbours.get(peer)?.includes(node));
         const [holder] = near;
         if (holder === undefined || heldSince.has(peer) || !couldTake(peer, t)) return [];
-        const base = { tx, acceptedAt: first.t, to: askedAt, isCertain: !forgetting.mayHaveEvicted(peer, first.t, t) };
         const node = near.find((one) => !wasRestarted(one, first.t)) ?? holder;
+        const relays = neighbours.get(node)?.filter((one) => one !== peer) ?? [];
+        const lacksRelay = relays.length > 0 && !relays.some((one) => couldTake(one, t));
+        const isCertain = !forgetting.mayHaveEvicted(peer, first.t, t);
+        const base = { tx, acceptedAt: first.t, to: askedAt, isCertain, lacksRelay };
         const trusted = pending.filter((one) => neighbours.get(peer)?.includes(one) && !wasRestarted(one, first.t));
         if (trusted.length > 1 && trusted.includes(node))
           return [{ ...base, node: peer, isDeaf: true, peer: node, from: from(node) }];

@@ -97,9 +97,11 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "after a quick restart, a node believes that no peer wants its transactions and blocks, and publishes none",
     expectation: "transaction-inclusion",
     kind: "mute-after-restart",
-    // The node's peers must still have the old connection, which QUIC keeps for 10 s. The node gossips nothing after
-    // its restart, so a stuck transaction appears within the first few slots in which it accepts any.
-    where: { downMs: { atMost: 10_000 }, slotsBefore: { atMost: 10 } },
+    // The node's peers must still have the old connection, which QUIC keeps for 10 s.
+    where: { downMs: { atMost: 10_000 } },
+    // If all its links are dead, a transaction is stuck within the first few slots. If only one is, the other
+    // neighbours relay the node's transactions for as long as they run.
+    anyOf: [{ slotsBefore: { atMost: 10 } }, { lacksRelay: true }],
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
   },

@@ -108,8 +108,13 @@ test("a run without transaction traces counts resent transactions, and says that
 });
 
 /** Judges a run of real nodes that lead all the time, in which some of 40 transactions of `A` reach no neighbour. */
-function amongLeaders(stuck: number, { downMs = 500, from = 0 } = {}) {
-  const it = new Recording(planOf({ validators: 3, executors: 0 })).boot().block(1).opened(2, 1);
+function amongLeaders(stuck: number, { downMs = 500, from = 0, isThirdDown = false } = {}) {
+  const star = planOf({ validators: 3, executors: 0 });
+  const nodes = star.topology.nodes.map((one) => ({
+    ...one,
+    neighbours: [HUB, A, B].filter((name) => name !== one.name),
+  }));
+  const it = new Recording({ ...star, topology: { ...star.topology, nodes } }).boot().block(1).opened(2, 1);
   it.at(4_000, "mempool.rules", REAL)
     .at(10_000, "node.ended", { node: A, start: 1, expected: true, why: "stopped" })
     .at(10_000 + downMs, "node.started", { node: A, start: 2, handle: "pid", by: "fault" })
@@ -117,6 +122,7 @@ function amongLeaders(stuck: number, { downMs = 500, from = 0 } = {}) {
   const txs = Array.from({ length: 40 }, (_, n) => `t${n}`);
   for (const [n, tx] of txs.entries()) {
     const t = 200_000 + n * 4_000;
+    if (isThirdDown && n === from) it.at(t - 500, "node.ended", { node: B, start: 1, expected: true, why: "stopped" });
     it.at(t, "tx.planned", { workload: "w", n, intended: t })
       .at(t, "tx.submitted", { workload: "w", n, tx, node: A, intended: t })
       .at(t, "tx.accepted", { tx, node: A });
@@ -135,6 +141,8 @@ test("a node that forwards no transactions is detected even if its neighbours le
   assert.deepEqual(amongLeaders(25), ["passed", "mute-after-restart"]);
   assert.deepEqual(amongLeaders(25, { downMs: 30_000 }), ["failed"]);
   assert.deepEqual(amongLeaders(25, { from: 15 }), ["failed"], "it published at first");
+  const relayed = amongLeaders(25, { from: 15, isThirdDown: true });
+  assert.deepEqual(relayed, ["passed", "mute-after-restart"], "a third node relayed around the dead link at first");
 });
 
 /** Judges a run in which `A` makes two empty blocks before its transaction is sent again. */
