@@ -4,6 +4,7 @@
  * 1. After each change of program, the node must stay up, show its chain, and still have its last final block.
  * 2. No program may miss more than `maxMissed` consecutive blocks of another program, unless the scenario expects
  *    forks. Nor may it get most of that program's blocks with transactions later than that program's own nodes do.
+ *    Once it has accepted a block, misses after a quick restart are left to the checks `propagation` and `agreement`.
  * 3. Trouble of the machine makes a failure inconclusive, unless it can't have caused one of the defects, such as an
  *    exit.
  * 4. Without a defect, the check is inconclusive until each program has accepted `minAccepted` blocks of the others.
@@ -13,7 +14,7 @@ import * as v from "valibot";
 import { sumBy } from "../core/statistics/sum.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { branchOf, type ChainEvidence, foldChain } from "../model/evidence/folds/chain.ts";
-import { type Exchange, foldExchanges } from "../model/evidence/folds/exchanges.ts";
+import { type Exchange, foldExchanges, type Missed } from "../model/evidence/folds/exchanges.ts";
 import { foldLeaders, NO_LEADER } from "../model/evidence/folds/leaders.ts";
 import { excused, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
 import {
@@ -39,6 +40,7 @@ import { notNegative } from "../plan/bounds.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { restartFinder } from "./transactions/transaction-spread.ts";
 
 const KIND = "compatibility";
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
@@ -188,12 +190,19 @@ function lostFinalBlock(
   return { ...lost(`it has ${now.block.slice(0, 8)} in place of ${final.block.slice(0, 8)}`), isCertain: true };
 }
 
+/** After a shorter downtime, peers still have a node's old connection, and gossip on that link may stay dead. */
+const QUICK_RESTART_MS = 10_000;
+
 function refusal(
   { maker, taker, accepted, streaks }: Exchange,
   maxMissed: number,
   events: readonly RunEvent[],
 ): Defect | null {
-  const streak = streaks.find(({ length }) => length > maxMissed);
+  const restartBefore = restartFinder(events);
+  const isQuick = (node: string, t: number) => (restartBefore(node, t)?.downMs ?? Infinity) <= QUICK_RESTART_MS;
+  const mayBeDeadLink = ({ block: { t }, leader, nodes }: Missed) =>
+    accepted > 0 && (isQuick(leader, t) || nodes.every((node) => isQuick(node, t)));
+  const streak = streaks.find((missed) => missed.length > maxMissed && !missed.every(mayBeDeadLink));
   if (!streak?.[0]) return null;
   const { block, leader, nodes } = streak[0];
   const who = nodes.length > 3 ? `${nodes[0]} and ${nodes.length - 1} more` : names(nodes);

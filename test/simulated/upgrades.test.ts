@@ -108,6 +108,28 @@ test("a stall of the host machine excuses a node for rejecting blocks after an u
   assert.deepEqual([20_000, 600_000].map(outcomeWith), ["failed", "inconclusive"]);
 });
 
+test("builds that have exchanged blocks aren't incompatible if a node hears nothing after a quick restart", async () => {
+  const network = mesh()
+    .program("old")
+    .program("new", { patch: { mempoolCapacity: 100 }, nodes: ["validator-0", "validator-2"] });
+  const written = network
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.restart({ at: "30s", targets: "validator-1" }));
+  const run = await simulate(written.withRunDuration("150s").build(), { seed: "deaf" });
+  const restart = must(
+    run.events.find((event) => event.type === "node.ended" && event.node === "validator-1"),
+    "the restart",
+  );
+  const outcomeIfDownFor = (ms: number) => {
+    const events = run.events
+      .filter((event) => !(event.type === "chain.view" && event.node === "validator-1" && event.t > restart.t + 10_000))
+      .map((event) => (event === restart ? { ...event, t: event.t - ms } : event));
+    return compatibility.judge({ ...evidenceOf(run), events }, { minAccepted: 1, maxMissed: 7, rejoinMs: 3_000 })
+      .outcome;
+  };
+  assert.deepEqual([0, 15_000].map(outcomeIfDownFor), ["passed", "failed"]);
+});
+
 test("a build that gets another build's blocks with transactions only by a later download is incompatible", async () => {
   const network = mesh()
     .program("old")

@@ -17,7 +17,7 @@ import { slotStart, type Window } from "./window.ts";
 type Blocks = ChainEvidence["blocks"];
 
 /** A block that none of the nodes running a certain program adopted, although they should have. */
-interface Missed {
+export interface Missed {
   readonly block: SeenEvent;
   readonly leader: string;
   readonly nodes: readonly string[];
