@@ -26,6 +26,8 @@ export interface Disagreement {
   readonly isUnsteady?: true;
   readonly nodes: readonly [string, string];
   readonly values: readonly [string, string];
+  /** Set if the values are lists or objects, which are too long for a title. Lists of two lengths give those. */
+  readonly composite?: { readonly lengths?: readonly [number, number] };
   readonly request?: string | undefined;
 }
 

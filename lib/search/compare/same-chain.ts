@@ -8,7 +8,7 @@ import type { Answer } from "./answers.ts";
 import { bodyOf, FIELD_SEPARATOR, isReadable, isSuccess, itemsOf, requestName, typeOf } from "./answers.ts";
 
 /** One way in which two answers differ. */
-export type Mismatch = Pick<Disagreement, "topic" | "subject" | "fails" | "values">;
+export type Mismatch = Pick<Disagreement, "topic" | "subject" | "fails" | "values" | "composite">;
 
 const QUOTED = 160;
 /**
@@ -49,14 +49,17 @@ export function mismatchesOf(route: RouteSample, first: Answer, second: Answer):
     const isCollection = itemsOf(a) !== null && itemsOf(b) !== null;
     const extra = [keysOnlyIn(left, right), keysOnlyIn(right, left)] as const;
     const hasExtra = extra.some(({ length }) => length > 0);
-    if (hasExtra && isCollection) return here("value", [sized(a), sized(b)]);
+    if (hasExtra && isCollection) {
+      const composite = left.size === right.size ? {} : { lengths: [left.size, right.size] as const };
+      return here("value", [sized(a), sized(b)]).map((one) => ({ ...one, composite }));
+    }
     const inside = [...left].flatMap(([key, member]) =>
       right.has(key) ? walk(member, right.get(key), [...path, isCollection ? "*" : key], isOwn) : [],
     );
     const fields = hasExtra ? here("fields", [extra[0].join(FIELD_SEPARATOR), extra[1].join(FIELD_SEPARATOR)]) : [];
     const found = [...fields, ...distinct(inside)];
     const isOtherItem = path.at(-1) === "*" && found.filter(({ fails }) => fails).length > MAX_FIELDS_OF_ITEM;
-    return isOtherItem ? otherValue() : found;
+    return isOtherItem ? otherValue().map((one) => ({ ...one, composite: {} })) : found;
   };
   return walk(bodyOf(first), bodyOf(second), [], route.ownFields === "all");
 }

@@ -6,7 +6,8 @@
  *    scenarios show would hide every other bug that way, so it explains only what comes in half of them.
  * 3. Any other two symptoms belong together as long as no run shows one without the other. That says nothing about
  *    symptoms that most scenarios show, unless both are about one route.
- * 4. A differing answer belongs to a broken rule about the same route, as long as no run shows it without that.
+ * 4. A differing answer belongs to a broken rule about the same route, as long as no run shows it without that. A list
+ *    with other items always belongs to the same list with another length.
  * 5. A split of the builds belongs to an invalid transaction in the block at which the chains part. Rule 3 applies too,
  *    but not to a symptom that begins after the split.
  *
@@ -15,6 +16,7 @@
 
 import { getOrMake } from "../../core/get-or-make.ts";
 import { compatibility } from "../../expectations/compatibility.ts";
+import { noContradiction } from "../../expectations/no-contradiction.ts";
 import type { Side } from "../runs/entries.ts";
 import { roleOf } from "../triage/identity.ts";
 import { findingOf, isFault, nameOf, type Observation, observationsOf, wasJudged } from "../triage/observations.ts";
@@ -32,7 +34,12 @@ const JUDGED_ROUTES = [
   ["block-stream-", "GET /cryptarchia/events/blocks/stream"],
 ] as const;
 
-const routeOf = ({ failure }: Observation) => JUDGED_ROUTES.find(([start]) => failure?.finding.startsWith(start))?.[1];
+function routeOf({ failure }: Observation): string | undefined {
+  if (failure?.expectation === noContradiction.kind) return "GET /cryptarchia/info";
+  return JUDGED_ROUTES.find(([start]) => failure?.finding.startsWith(start))?.[1];
+}
+
+const isItemOf = (item: Symptom, list: Symptom) => [`${list.name} *`, `${list.name}.*`].includes(item.name);
 
 interface Run {
   readonly scenario: string;
@@ -88,8 +95,10 @@ export class Symptoms {
     const bugs: Symptom[] = [];
     const bugNames = new Map<string, string>();
     for (const symptom of sorted) {
-      const bug = this.#causeOf(symptom, bugs) ?? bugs.find((other) => this.#comeTogether(symptom, other));
-      if (bug && symptom.role !== "crash") bugNames.set(symptom.name, bug.name);
+      const ofRoute = sorted.filter(({ name, route }) => route && route === symptom.route && bugNames.has(name));
+      const bug =
+        this.#causeOf(symptom, bugs) ?? [...bugs, ...ofRoute].find((other) => this.#comeTogether(symptom, other));
+      if (bug && symptom.role !== "crash") bugNames.set(symptom.name, bugNames.get(bug.name) ?? bug.name);
       else if (mayName.includes(symptom.name)) bugs.push(symptom);
     }
     return bugNames;
@@ -114,6 +123,7 @@ export class Symptoms {
   }
 
   #comeTogether(first: Symptom, second: Symptom): boolean {
+    if (isItemOf(first, second) || isItemOf(second, first)) return true;
     const needsBoth = [first, second].some(({ role }) => role === "answer" || role === "split");
     const runsOf = ({ runs }: Symptom) => [...runs].filter(({ isMixed }) => isMixed || !needsBoth);
     const runs = runsOf(first);

@@ -1,5 +1,6 @@
 /** Says in one sentence what the new build did wrong. */
 
+import { counted } from "../../model/evidence/text.ts";
 import type { Disagreement } from "../observed.ts";
 import type { Observation } from "../triage/observations.ts";
 import type { Trial } from "../trial.ts";
@@ -20,13 +21,17 @@ export const BROKEN_WAYS: Readonly<Record<Way, string>> = {
 
 const capitalised = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
-export function disagreementTitle({ topic, subject, values: [old, mine] }: Disagreement): string {
+export function disagreementTitle({ topic, subject, values: [old, mine], composite }: Disagreement): string {
   const change = `${mine} instead of ${old}`;
   if (topic === "figure") return `A node's ${subject} is ${change}`;
   if (topic === "flaw") return `A transaction with the flaw ${subject} is ${change}`;
   const route = topic === "status" ? subject : (routeIn(subject) ?? "");
   const field = subject.slice(route.length).trim();
-  return [route, "gives", field, change].filter(Boolean).join(" ");
+  if (!composite) return [route, "gives", field, change].filter(Boolean).join(" ");
+  const { lengths } = composite;
+  const items = lengths && `${counted(lengths[1], "item")} instead of ${lengths[0]}`;
+  if (field === "" || field === "*") return `${route} gives ${items ?? "other items"}`;
+  return `${route} gives ${field} with ${items ?? "other content"}`;
 }
 
 /** Returns the subject of a sentence about a log line. */

@@ -11,6 +11,7 @@ import type { Usage } from "../../../../lib/search/compare/resources.ts";
 import { costlierIn } from "../../../../lib/search/compare/resources.ts";
 import { mismatchesOf } from "../../../../lib/search/compare/same-chain.ts";
 import { PROBE_WALLET } from "../../../../lib/search/compare/sampler.ts";
+import { disagreementTitle } from "../../../../lib/search/compare/titles.ts";
 import { fixedFault, withFaults } from "../../../../lib/search/generate/document.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 
@@ -26,6 +27,17 @@ function mismatches(old: Answer, mine: Answer, route: Partial<RouteSample> = {})
     ({ fails, topic, subject, values }) => `${fails ? "fails" : "differs"} ${topic} ${subject}: ${values.join(" | ")}`,
   );
 }
+
+test("the title of a differing list counts its items, and quotes no JSON", () => {
+  const titleOf = (old: unknown, mine: unknown) =>
+    mismatchesOf({ method: "GET", path: "/x" }, answer(old), answer(mine)).map((one) =>
+      disagreementTitle({ ...one, isNoise: false, nodes: ["a", "b"] }),
+    );
+  const block = (n: number) => Object.fromEntries([..."abcdefgh"].map((field) => [field, n]));
+  assert.deepEqual(titleOf([block(1), block(2)], [block(2)]), ["GET /x gives 1 item instead of 2"]);
+  assert.deepEqual(titleOf({ all: [block(1)] }, { all: [block(2)] }), ["GET /x gives all.* with other content"]);
+  assert.deepEqual(titleOf([block(1)], [block(2)]), ["GET /x gives other items"]);
+});
 
 test("a wallet may choose another note to fund a payment, but may not take another fee", () => {
   const route = LOGOS_SAMPLES.find(({ path }) => path === "/wallet/fund");

@@ -16,6 +16,10 @@ const NAMES = {
   balance: "value GET /wallet balance",
   "stream rule": "finding chain-rules (final-stream-wrong)",
   "stream gap": "finding chain-rules (final-stream-gap)",
+  contradiction: "finding no-contradiction",
+  height: "value GET /cryptarchia/info height",
+  length: "value GET /blocks",
+  item: "value GET /blocks *",
   "stream line": "value GET /cryptarchia/lib-stream height",
 };
 type Shown = keyof typeof NAMES;
@@ -100,4 +104,14 @@ test("all rules about one stream count as rules about its route", () => {
 test("a rule that most scenarios break explains only the errors that come in half of them", () => {
   const both: Shown[] = ["rule", "error"];
   assert.deepEqual(groupsOf([both, both, ["rule", "delay"], ["rule"]]), { error: "rule" });
+});
+
+test("a differing answer joins the bug that a broken rule about its route is a symptom of", () => {
+  const rules: Shown[] = ["contradiction", "stream rule"];
+  const groups = groupsOf([[...rules, "height", "stream line"], rules, ...CALM]);
+  assert.deepEqual(groups, { "stream rule": "contradiction", height: "contradiction", "stream line": "contradiction" });
+});
+
+test("a list with another length and the same list with other items are one bug, whichever runs show them", () => {
+  assert.deepEqual(groupsOf([["length"], ["item"], ["tip"]]), { item: "length" });
 });
