@@ -1,5 +1,6 @@
 /** Turns the decision on each suspected difference into an entry of the comparison's result. */
 
+import { compatibility as compatibilityCheck } from "../../expectations/compatibility.ts";
 import { names } from "../../model/evidence/text.ts";
 import { isOfWording } from "../../nodes/logos/log-lines.ts";
 import type { ExploreResult } from "../explore/results.ts";
@@ -13,7 +14,7 @@ import { distinct } from "./outcome.ts";
 import type { Question } from "./question.ts";
 import type { Questions } from "./questions.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
-import { SPLIT } from "./split.ts";
+import { isMixing, SPLIT } from "./split.ts";
 import { BROKEN_WAYS } from "./titles.ts";
 
 type Finding = ExploreResult["failures"][number];
@@ -66,7 +67,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
   const sequels = questions.sequelsOfSplit
     .filter(({ name }) => !entries.some((entry) => entry.name === name))
     .map((question): Entry => ({ ...describedBy(question, findings, given), state: "undecided", symptomOf: SPLIT }));
-  const all = distinct([...entries, ...sequels]);
+  const all = withCauseOfWays(distinct([...entries, ...sequels]), ways, questions, accept);
   // The runs know a split under the name of its failure.
   const nameInRuns = (entry: Entry) => (entry === split && splits[0]?.name) || entry.name;
   return withSymptoms(all, nameInRuns, questions, accept);
@@ -142,6 +143,23 @@ function hostOf(question: ObservationQuestion, all: readonly ObservationQuestion
   return all.find(
     (one) => findingOf(one.observation, findings) && one.state === "new" && runOf(one) === runOf(question),
   );
+}
+
+/**
+ * Marks a failed test of a mixed network as a symptom of the invalid transaction at which its chains part. Such a test
+ * has only two runs, so it isn't enough that another failure came with it.
+ */
+function withCauseOfWays(
+  entries: readonly Entry[],
+  ways: readonly Entry[],
+  { observations, symptoms }: Questions,
+  accept: readonly string[],
+): readonly Entry[] {
+  const refusal = observations.find(({ observation }) => observation.failure?.expectation === compatibilityCheck.kind);
+  const bugs = entries.flatMap(({ name, state }) => (state === "new" && !isAccepted(name, accept) ? name : []));
+  const cause = refusal && symptoms.causeOfSplit(refusal.name, bugs);
+  const isBroken = (one: Entry) => ways.includes(one) && one.state === "new" && isMixing(one.name);
+  return entries.map((entry) => (cause && isBroken(entry) ? { ...entry, symptomOf: cause } : entry));
 }
 
 /** Marks the entries that are symptoms of another one. An accepted entry has no symptoms. */

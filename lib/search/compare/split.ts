@@ -17,6 +17,10 @@ import { buildLogging, stemIn } from "./wording.ts";
 /** The name of the entry for a chain split, which is the same whether or not the split needs traffic. */
 export const SPLIT: Way = "mixed network";
 
+/** The tests of whether old and new nodes can share a chain. */
+export const MIXING: readonly Way[] = [SPLIT, "mixed network across epochs"];
+export const isMixing = (name: string) => MIXING.some((way) => way === name);
+
 /** Events that are this close to the start of a split count as simultaneous with it. */
 const SAME_MOMENT_MS = 5_000;
 /** A node can log its refusal of a block this long before the run sees that block. */

@@ -104,6 +104,13 @@ export class Symptoms {
     return bugNames;
   }
 
+  /** Returns the one of these bugs that has caused a split in all the split's runs. */
+  causeOfSplit(split: string, bugs: readonly string[]): string | undefined {
+    const effect = this.#all.get(split);
+    const causes = bugs.flatMap((name) => this.#all.get(name) ?? []);
+    return effect && this.#causeOf(effect, causes)?.name;
+  }
+
   /** Returns the failure that has come most often with an effect, if each run of the effect had one that explains it. */
   #causeOf(effect: Symptom, bugs: readonly Symptom[]): Symptom | undefined {
     if (rankOf(effect) < ROLES.indexOf("split")) return undefined;

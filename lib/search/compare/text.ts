@@ -11,7 +11,7 @@ import { isAccepted } from "../triage/observations.ts";
 import { changedCodeText } from "./changed-code.ts";
 import { compareMetrics } from "./metrics.ts";
 import { comparedVerdict, type Entry, entriesOf, type Outcome, type State, symptomsOf, toAccept } from "./outcome.ts";
-import { SPLIT } from "./split.ts";
+import { isMixing } from "./split.ts";
 import { nodeOf } from "./titles.ts";
 
 type Searched = Pick<ExploreResult, "trials" | "themes"> & Partial<Pick<ExploreResult, "differences" | "rules">>;
@@ -45,7 +45,7 @@ export function newBugsOf(outcome: Outcome): ListedBug[] {
   return entriesOf(outcome).new.map((entry) => {
     const { name, title, what, counts, evidence, isPrivate } = entry;
     const symptoms = symptomsOf(entry, outcome);
-    const split = symptoms.find((one) => one.name === SPLIT);
+    const split = symptoms.find((one) => isMixing(one.name));
     const rate = counts && `${counts.hits} of ${counted(counts.repeats, "run")}; old build 0 of ${counts.controls}`;
     return {
       title: title ?? [name, what].filter(Boolean).join(": "),

@@ -21,10 +21,8 @@ import { hasEndedEarly, type Trial } from "../../trial.ts";
 import { WAYS, type Way } from "../entry.ts";
 import type { Description, Question, Ruling } from "../question.ts";
 import type { Scenarios } from "../scenarios.ts";
-import { refusalIn } from "../split.ts";
+import { MIXING, refusalIn } from "../split.ts";
 import { BROKEN_WAYS, REASON_CHARACTERS } from "../titles.ts";
-
-const MIXING: readonly Way[] = ["mixed network", "mixed network across epochs"];
 
 export type WayScenarios = Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll" | "upgradeWithBlend"> & {
   readonly hasOneNode?: boolean;

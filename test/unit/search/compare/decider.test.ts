@@ -242,6 +242,21 @@ test("a chain split is one entry with the invalid transaction at which the chain
   assert.equal(entriesOf(accepting).new[0]?.isPrivate, true, "the split's scenario reveals its cause");
 });
 
+test("a failed test of a mixed network is one entry with the invalid transaction at which its chains part", async () => {
+  for (const way of ["mixed network", "mixed network across epochs"]) {
+    const listedIfAt = async (atMs: number) => {
+      const script: Script = ({ scenario, side }) => {
+        if (side === "old" || ![way, "4"].includes(scenario)) return [];
+        return scenario === way ? ["split", "rule"] : ["rule"];
+      };
+      const traces = { split: { atMs: 60_000 }, rule: { rule: "fee-too-low", atMs } };
+      return listed((await compared(script, { traces })).outcome, "new", "undecided");
+    };
+    assert.deepEqual(await listedIfAt(60_000), [[NAMES.rule, way]]);
+    assert.deepEqual(await listedIfAt(20_000), [[way], [NAMES.rule]]);
+  }
+});
+
 test("a chain split is one entry with any other broken rule only if both always come together, and the rule comes first", async () => {
   const headsOf = async (atMs: number, alsoIn?: string) => {
     const { outcome } = await compared(splitWithRule(alsoIn), { traces: { ...FORK, rule: { atMs } } });
