@@ -8,7 +8,9 @@
  *    symptoms that most scenarios show, unless both are about one route.
  * 4. A differing answer belongs to a broken rule about the same route, as long as no run shows it without that. A list
  *    with other items always belongs to the same list with another length.
- * 5. A split of the builds belongs to an invalid transaction in the block at which the chains part. Rule 3 applies too,
+ * 5. Another last final block belongs to a broken rule about that block's depth. The answers that change with that
+ *    block belong to it, as long as no run shows them without it.
+ * 6. A split of the builds belongs to an invalid transaction in the block at which the chains part. Rule 3 applies too,
  *    but not to a symptom that begins after the split.
  *
  * The most telling symptom names the bug.
@@ -39,6 +41,22 @@ function routeOf({ failure }: Observation): string | undefined {
   return JUDGED_ROUTES.find(([start]) => failure?.finding.startsWith(start))?.[1];
 }
 
+/** What a symptom is about: the depth of a node's last final block, that block, or an answer that changes with it. */
+type Finality = "depth" | "block" | "effect" | "nothing";
+
+/** The lists that begin or end at the last final block. */
+const FINAL_LISTS = ["headers", "blocks", "blocks_range"].map((name) => `GET /cryptarchia/${name}`);
+
+function finalityOfAnswer(subject: string): Finality {
+  if (subject === "GET /cryptarchia/info lib") return "block";
+  const isList = FINAL_LISTS.some((list) => subject === list || subject === `${list} *`);
+  return isList || /[ .]lib(_slot)?$/.test(subject) ? "effect" : "nothing";
+}
+
+function finalityOfRule({ failure }: Observation): Finality {
+  return failure?.finding === "final-too-early" || failure?.finding === "final-too-late" ? "depth" : "nothing";
+}
+
 const isItemOf = (item: Symptom, list: Symptom) => [`${list.name} *`, `${list.name}.*`].includes(item.name);
 
 interface Run {
@@ -54,6 +72,7 @@ interface Symptom {
   readonly name: string;
   readonly role: (typeof ROLES)[number];
   readonly route: string | undefined;
+  readonly finality: Finality;
   readonly runs: Set<Run>;
 }
 
@@ -72,16 +91,16 @@ export class Symptoms {
     const run = { scenario, isMixed: side === "mixed", splitBy: new Set<string>(), afterSplit: new Set<string>() };
     this.#scenarios.all.add(scenario);
     if (run.isMixed) this.#scenarios.mixed.add(scenario);
-    const note = (name: string, role: Symptom["role"], route?: string) =>
-      getOrMake(this.#all, name, () => ({ name, role, route, runs: new Set<Run>() })).runs.add(run);
+    const note = (name: string, role: Symptom["role"], route: string | undefined, finality: Finality) =>
+      getOrMake(this.#all, name, () => ({ name, role, route, finality, runs: new Set<Run>() })).runs.add(run);
     for (const one of [...observationsOf(trial).filter(isFault), ...trial.failures.map(findingOf)]) {
       const name = nameOf(one);
-      note(name, roleIn(one), routeOf(one));
+      note(name, roleIn(one), routeOf(one), finalityOfRule(one));
       if (causesSplit(trial, name)) run.splitBy.add(name);
       if (isLaterThanSplit(trial, name)) run.afterSplit.add(name);
     }
     for (const one of disagreementsOf(trial).filter(({ fails, isNoise }) => fails && !isNoise))
-      note(nameOf(one), "answer", routeIn(one.subject));
+      note(nameOf(one), "answer", routeIn(one.subject), finalityOfAnswer(one.subject));
   }
 
   /**
@@ -91,13 +110,16 @@ export class Symptoms {
    */
   grouped(mayName: readonly string[], others: readonly string[] = []): Map<string, string> {
     const isWanted = ({ name }: Symptom) => mayName.includes(name) || others.includes(name);
-    const sorted = [...this.#all.values()].filter(isWanted).sort((a, b) => rankOf(a) - rankOf(b));
+    const sorted = [...this.#all.values()].filter(isWanted).sort(byWorth);
     const bugs: Symptom[] = [];
     const bugNames = new Map<string, string>();
     for (const symptom of sorted) {
-      const ofRoute = sorted.filter(({ name, route }) => route && route === symptom.route && bugNames.has(name));
+      const joined = sorted.filter(({ name }) => bugNames.has(name));
+      const ofRoute = joined.filter(({ route }) => route && route === symptom.route);
       const bug =
-        this.#causeOf(symptom, bugs) ?? [...bugs, ...ofRoute].find((other) => this.#comeTogether(symptom, other));
+        this.#causeOf(symptom, bugs) ??
+        [...bugs, ...joined].find((other) => followsFinality(symptom, other)) ??
+        [...bugs, ...ofRoute].find((other) => this.#comeTogether(symptom, other));
       if (bug && symptom.role !== "crash") bugNames.set(symptom.name, bugNames.get(bug.name) ?? bug.name);
       else if (mayName.includes(symptom.name)) bugs.push(symptom);
     }
@@ -150,5 +172,17 @@ export class Symptoms {
 }
 
 const rankOf = ({ role }: Symptom) => ROLES.indexOf(role);
+
+/** Sorts the most telling symptom first. Among answers, the last final block precedes what changes with it. */
+function byWorth(a: Symptom, b: Symptom): number {
+  const isBlock = ({ finality }: Symptom) => Number(finality === "block");
+  return rankOf(a) - rankOf(b) || isBlock(b) - isBlock(a);
+}
+
+function followsFinality(effect: Symptom, cause: Symptom): boolean {
+  if (effect.finality === "block") return cause.finality === "depth";
+  if (effect.finality !== "effect" || cause.finality !== "block") return false;
+  return [...effect.runs].every((run) => cause.runs.has(run));
+}
 
 const scenariosOf = (runs: Iterable<Run>) => new Set(Array.from(runs, ({ scenario }) => scenario)).size;

@@ -21,6 +21,11 @@ const NAMES = {
   length: "value GET /blocks",
   item: "value GET /blocks *",
   "stream line": "value GET /cryptarchia/lib-stream height",
+  "final depth": "finding chain-rules (final-too-early)",
+  "last final": "value GET /cryptarchia/info lib",
+  "final list": "value GET /cryptarchia/headers",
+  "final field": "value GET /cryptarchia/blocks_range *.lib_slot",
+  "block field": "value GET /cryptarchia/blocks_range *.block.header.slot",
 };
 type Shown = keyof typeof NAMES;
 
@@ -114,4 +119,16 @@ test("a differing answer joins the bug that a broken rule about its route is a s
 
 test("a list with another length and the same list with other items are one bug, whichever runs show them", () => {
   assert.deepEqual(groupsOf([["length"], ["item"], ["tip"]]), { item: "length" });
+});
+
+test("answers that change with the last final block are one bug with it, until a run shows one of them alone", () => {
+  const all: Shown[] = ["final field", "final list", "last final"];
+  const groups = groupsOf([all, ["last final", "final list"], ["last final", "block field"]]);
+  assert.deepEqual(groups, { "final field": "last final", "final list": "last final" });
+  assert.deepEqual(groupsOf([all, ["last final"], ["final list"]]), { "final field": "last final" });
+});
+
+test("another last final block belongs to the broken rule about its depth, which needs a longer run to show", () => {
+  const groups = groupsOf([["final list", "last final", "final depth"], ["last final"]]);
+  assert.deepEqual(groups, { "last final": "final depth", "final list": "final depth" });
 });
