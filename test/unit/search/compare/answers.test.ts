@@ -33,7 +33,7 @@ test("the title of a differing list counts its items, and quotes no JSON", () =>
     mismatchesOf({ method: "GET", path: "/x" }, answer(old), answer(mine)).map((one) =>
       disagreementTitle({ ...one, isNoise: false, nodes: ["a", "b"] }),
     );
-  const block = (n: number) => Object.fromEntries([..."abcdefgh"].map((field) => [field, n]));
+  const block = (n: number) => Object.fromEntries("abcdefgh".split("").map((field) => [field, n]));
   assert.deepEqual(titleOf([block(1), block(2)], [block(2)]), ["GET /x gives 1 item instead of 2"]);
   assert.deepEqual(titleOf({ all: [block(1)] }, { all: [block(2)] }), ["GET /x gives all.* with other content"]);
   assert.deepEqual(titleOf([block(1)], [block(2)]), ["GET /x gives other items"]);
