@@ -30,14 +30,20 @@ export function ranOn(events: readonly RunEvent[], node: string, t: number): boo
 
 /**
  * Returns true if a node's API shows that it became a core node of Blend around time `t`. Its edge service then ends on
- * purpose. If the run ended before the next look, the node's declaration is enough.
+ * purpose. If the run or the node ended before the next look, the node's declaration is enough.
  */
 export function becameCore(events: readonly RunEvent[], node: string, t: number): boolean {
-  const views = events.filter((one) => one.type === "blend.seen").filter((one) => one.node === node);
+  const all = events.filter((one) => one.type === "blend.seen");
+  const views = all.filter((one) => one.node === node);
   const before = views.findLast((one) => one.t <= t - CLOCK_SLACK_MS);
   const after = views.find((one) => one.t >= t + CLOCK_SLACK_MS);
   if (!before || before.isCore) return false;
-  return after?.isCore ?? before.providers.some(({ provider }) => provider === node);
+  if (after) return after.isCore;
+  // If another node has answered twice since, this one was asked too. So it is Blend itself that may have ended.
+  const end = events.find((one) => one.type === "node.ended" && one.node === node && one.t >= t)?.t ?? Infinity;
+  const answered = all.filter((one) => one.t >= t + CLOCK_SLACK_MS && one.t <= end).map((one) => one.node);
+  const wasAsked = new Set(answered).size < answered.length;
+  return !wasAsked && before.providers.some(({ provider }) => provider === node);
 }
 
 /** Returns a predicate for times that lie in the judged window and have no fault shortly before them. */

@@ -53,6 +53,13 @@ type Panicked = EventData<"log.panicked">;
 type Wording = NonNullable<EventData<"log.read">["wordings"]>[number];
 type Allowed = NonNullable<EventData<"node.ended">["panics"]>[number];
 
+interface LoggedError {
+  readonly line: string;
+  readonly first: Complaint;
+  readonly node: string;
+  readonly t: number;
+}
+
 /** Reads the log of every node, and records its panics and the groups of its errors. */
 export function readErrors(ctx: RunContext): void {
   const { cluster, events, plan } = ctx;
@@ -117,6 +124,24 @@ class Errors {
   }
 
   read(node: string, log: Iterable<string>): void {
+    const ends: LoggedError[] = [];
+    try {
+      for (const error of this.#errorsIn(node, log)) {
+        if (this.#mayBePlannedEnd(error)) ends.push(error);
+        else this.#noteError(error);
+      }
+    } finally {
+      // Only the edge service ends on purpose. If the ends have two reasons, another service has ended too.
+      const reasons = ends
+        .filter(({ t }) => ranOn(this.#ctx.recorded ?? [], node, t))
+        .map(({ first }) => first.template);
+      const isPlanned = new Set(reasons).size <= 1;
+      for (const end of ends) this.#noteError(end, isPlanned);
+    }
+  }
+
+  /** Yields the errors of a node's log, and notes its panics on the way. */
+  *#errorsIn(node: string, log: Iterable<string>): Generator<LoggedError> {
     const { cluster, recorded = [], wallAtStart } = this.#ctx;
     const allowed = recorded.flatMap((one) => (one.type === "node.ended" && one.node === node && one.panics) || []);
     let isFirst = true;
@@ -136,8 +161,9 @@ class Errors {
       if (t < 0 && !cluster.starts) continue;
       const panic = panicIn(line, following);
       if (FAILED_WRITE.test(line + (panic?.message ?? ""))) getOrMake(this.#failedWrites, node, () => []).push(t);
-      if (!panic) this.#noteError(line, node, t);
-      else if (!takeFrom(allowed, { ...panic, ...(time !== null && { time }) }))
+      const first = panic ? undefined : complaintIn(line);
+      if (first?.isError) yield { line, first, node, t };
+      else if (panic && !takeFrom(allowed, { ...panic, ...(time !== null && { time }) }))
         this.#notePanic({ node, ...panic, ...(time !== null && { at: t }), count: 1 });
     }
   }
@@ -172,22 +198,22 @@ class Errors {
     return { logs: this.#logs, lines: this.#lines, errors: this.#errors, groups, ...wordings, cut: this.#cut };
   }
 
-  #noteError(line: string, node: string, t: number): void {
-    const first = complaintIn(line);
-    if (!first?.isError) return;
+  #noteError(error: LoggedError, isPlannedEnd = false): void {
+    const { line, first, node, t } = error;
     this.#errors++;
     const { nodeKind, plan, recorded: events = [] } = this.#ctx;
     const said = nodeKind.protocol?.readLine?.(line);
     const lacked = said?.type === "lacks" ? this.#whyLacked(said.txPrefix, node, t) : undefined;
     const listed = nodeKind.usualErrors?.find(({ pattern }) => pattern.test(first.message));
-    this.#noteWording(first, node, t, listed !== undefined || said?.type === "lacks");
+    const isUnplannedEnd = !isPlannedEnd && nodeKind.serviceEnded?.test(first.message) === true;
+    this.#noteWording(error, listed !== undefined || said?.type === "lacks", isUnplannedEnd);
     const usual = lacked === "missed" ? { name: "missed transaction" } : (listed ?? this.#provoked(first, t));
     if (usual) {
       this.#isCalm ??= foldCalmTimes({ events, plan });
       if (this.#isCalm(t)) addToGroup(this.#calmGroups, first, { node, t }, usual.name);
       return addToGroup(this.#usualGroups, first, { node, t }, usual.name);
     }
-    const endsService = this.#isUnplannedEnd(first.message, node, t) && ranOn(events, node, t);
+    const endsService = isUnplannedEnd && ranOn(events, node, t);
     if (endsService) this.#ofEndedService.add(first);
     const lacksOwnTx = lacked === "own";
     if (lacksOwnTx) this.#ofOwnTx.add(first);
@@ -197,19 +223,20 @@ class Errors {
     addToGroup(groups, first, { node, t }, `${endsService} ${lacksOwnTx} ${first.module} ${first.template}`);
   }
 
-  #noteWording({ module, template, message }: Complaint, node: string, t: number, isKnown: boolean): void {
+  #noteWording({ first, node, t }: LoggedError, isKnown: boolean, isUnplannedEnd: boolean): void {
+    const { module, template, message } = first;
     const own = this.#starts.filter((start) => start.node === node);
     const program = (own.findLast((start) => start.t <= t) ?? own[0])?.program?.name;
     if (program === undefined || this.#wordings.size >= MOST_WORDINGS) return;
     const stem = stemOf(shortened(template));
-    const isGrave = this.#isGrave(message) || this.#isUnplannedEnd(message, node, t);
+    const isGrave = this.#isGrave(message) || isUnplannedEnd;
     const wording = { program, module, stem, ...(isGrave && { isGrave }), ...(isKnown && { isKnown }) };
     this.#wordings.set(`${program} ${module} ${stem} ${isKnown}`, wording);
   }
 
-  #isUnplannedEnd(message: string, node: string, t: number): boolean {
+  #mayBePlannedEnd({ first, node, t }: LoggedError): boolean {
     const { nodeKind, recorded = [] } = this.#ctx;
-    return nodeKind.serviceEnded?.test(message) === true && !becameCore(recorded, node, t);
+    return nodeKind.serviceEnded?.test(first.message) === true && becameCore(recorded, node, t);
   }
 
   #isGrave(message: string): boolean {

@@ -416,6 +416,31 @@ test("a service that ends in unknown words fails no run if its node became a cor
   assert.deepEqual([25, 30, 37].map(outcomeAt), ["failed", "passed", "failed"]);
 });
 
+/** Records looks at Blend every 6 s. The first node has declared, and becomes a core node after 30 s. */
+const blendSeen = (lastOwnMs: number, lastMs: number) => (recording: Recording) => {
+  const providers = [{ provider: "validator-0", created: 0, active: 2, withdrawn: null, nonce: 0 }];
+  for (let t = 22_000; t <= lastMs; t += 6_000) {
+    const view = { start: 1, slot: 1, providers };
+    if (t <= lastOwnMs) recording.at(t, "blend.seen", { ...view, node: "validator-0", isCore: t > 30_000 });
+    recording.at(t, "blend.seen", { ...view, node: "validator-1", isCore: false });
+  }
+};
+
+test("a change to a core node excuses the end of only one service", () => {
+  const outcomeOf = (...log: string[]) => judge([log], { before: blendSeen(40_000, 40_000) }).outcome;
+  const endsWith = (text: string) => line(30, `Error while waiting for Service's task to be completed: ${text}`);
+  for (const edge of [endsWith("Local node is a core node"), endsWith("The node has another role")])
+    assert.deepEqual(
+      [outcomeOf(edge), outcomeOf(edge, ended(31)), outcomeOf(ended(29), edge)],
+      ["passed", "failed", "failed"],
+    );
+});
+
+test("a node's declaration doesn't excuse the end of a service after which its Blend answers no more", () => {
+  const outcomeIfRunUntil = (ms: number) => judge([[ended(30)]], { before: blendSeen(28_000, ms) }).outcome;
+  assert.deepEqual([28_000, 60_000].map(outcomeIfRunUntil), ["passed", "failed"]);
+});
+
 test("a service may end while its node stops or has a full disk, but not after the node has restarted", () => {
   const node = "validator-0";
   const restarted = (recording: Recording) =>
