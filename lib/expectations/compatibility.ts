@@ -4,7 +4,8 @@
  * 1. After each change of program, the node must stay up, show its chain, and still have its last final block.
  * 2. No program may miss more than `maxMissed` consecutive blocks of another program, unless the scenario expects
  *    forks. Nor may it get most of that program's blocks with transactions later than that program's own nodes do.
- *    Once it has accepted a block, misses after a quick restart are left to the checks `propagation` and `agreement`.
+ *    Once it has accepted a block, misses after a quick restart are left to the checks `propagation` and `agreement`,
+ *    unless the missing node has changed its program in that restart.
  * 3. Trouble of the machine makes a failure inconclusive, unless it can't have caused one of the defects, such as an
  *    exit.
  * 4. Without a defect, the check is inconclusive until each program has accepted `minAccepted` blocks of the others.
@@ -123,7 +124,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const defects = [
     ...changes.flatMap((change) => failedStart(change, window) ?? lostFinalBlock(change, events, blocks, window) ?? []),
-    ...(diverges ? [] : exchanges.flatMap((one) => refusal(one, maxMissed, events) ?? lateness(one) ?? [])),
+    ...(diverges ? [] : exchanges.flatMap((one) => refusal(one, maxMissed, events, changes) ?? lateness(one) ?? [])),
   ].sort((a, b) => a.t - b.t);
   const result = resultWith({
     figures: {
@@ -197,11 +198,15 @@ function refusal(
   { maker, taker, accepted, streaks }: Exchange,
   maxMissed: number,
   events: readonly RunEvent[],
+  changes: readonly ProgramChange[],
 ): Defect | null {
   const restartBefore = restartFinder(events);
   const isQuick = (node: string, t: number) => (restartBefore(node, t)?.downMs ?? Infinity) <= QUICK_RESTART_MS;
+  // Nearly every upgrade is a quick restart, so excusing the upgraded node would leave its new program unjudged.
+  const isChanged = (node: string, t: number) =>
+    changes.some((one) => one.node === node && one.from <= t && t < one.to);
   const mayBeDeadLink = ({ block: { t }, leader, nodes }: Missed) =>
-    accepted > 0 && (isQuick(leader, t) || nodes.every((node) => isQuick(node, t)));
+    accepted > 0 && (isQuick(leader, t) || nodes.every((node) => isQuick(node, t) && !isChanged(node, t)));
   const streak = streaks.find((missed) => missed.length > maxMissed && !missed.every(mayBeDeadLink));
   if (!streak?.[0]) return null;
   const { block, leader, nodes } = streak[0];

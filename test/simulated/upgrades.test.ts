@@ -130,6 +130,18 @@ test("builds that have exchanged blocks aren't incompatible if a node hears noth
   assert.deepEqual([0, 15_000].map(outcomeIfDownFor), ["passed", "failed"]);
 });
 
+test("the quick restart of an upgrade doesn't excuse a build that accepts some blocks and then no more", async () => {
+  const written = two()
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.upgrade({ at: "30s", to: "new", targets: "validator-1" }));
+  const run = await simulate(written.withRunDuration("200s").build(), { seed: "deaf" });
+  const events = run.events.filter(
+    (one) => !(one.type === "chain.view" && one.node === "validator-1" && one.t > 70_000),
+  );
+  const options = { minAccepted: 1, maxMissed: 7, rejoinMs: 3_000 };
+  assert.match(compatibility.judge({ ...evidenceOf(run), events }, options).summary, /^new \S+ doesn't accept/);
+});
+
 test("a build that gets another build's blocks with transactions only by a later download is incompatible", async () => {
   const network = mesh()
     .program("old")

@@ -445,6 +445,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
     misses: [
       "The check ignores blocks that a node missed because of a fault or a recent start.",
       "If the builds have already exchanged a block, it leaves the misses after a restart of up to 10 s to the checks `propagation` and `agreement`.",
+      "That doesn't excuse a node that misses blocks after its own upgrade or rollback.",
       "It notices late blocks only before the first fault, and only if two nodes run the build that made them.",
       "Unless `minAccepted` is 0, the result is inconclusive if only one build ran, or if two builds ran side by side too briefly.",
     ],
