@@ -218,7 +218,11 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     isOwnDecision: true,
     isFatal: ({ body }) => numberAt(body, "amount") === 0n,
   },
-  own(costly(probed(post("/wallet/fund", funding), fundingProbes)), "transfer_proof", "funded_tx.ops.*.payload.inputs"),
+  own(
+    costly(probed(post("/wallet/fund", funding), fundingProbes)),
+    "transfer_proof",
+    "funded_tx.ops.*.payload.inputs.*",
+  ),
   own(costly(probed(post("/wallet/sign/zk", signing), (material) => ({ "one key": { body: signing(material) } })))),
   probed(post("/wallet/sign/ed25519", channelSigning), (material) => ({
     "one key": { body: channelSigning(material) },

@@ -49,6 +49,12 @@ test("a wallet may choose another note to fund a payment, but may not take anoth
   assert.equal(mismatches(funded(0, 800), funded(7, 801), route).length, 1);
 });
 
+test("a wallet that funds a payment with no note, or with one note twice, differs", () => {
+  const route = LOGOS_SAMPLES.find(({ path }) => path === "/wallet/fund");
+  const funded = (inputs: unknown) => answer({ funded_tx: { ops: [{ opcode: 0, payload: { inputs } }] } });
+  for (const inputs of [[], ["b", "b"], null]) assert.equal(mismatches(funded(["a"]), funded(inputs), route).length, 1);
+});
+
 test("a value that differs between two builds' responses fails at any depth, and both values are quoted", () => {
   const id = "a".repeat(64);
   const cases = [
