@@ -144,7 +144,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
   },
   "verify-build [file]": {
     formerName: "upgrade",
-    summary: "Verify another build of this program and show what it changes",
+    summary: "Check the checksum of another nomos-run, and compare it with this one",
     load: async () => (await import("./commands/verify-build.ts")).verifyBuildCommand,
   },
   node: {

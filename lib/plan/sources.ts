@@ -17,12 +17,12 @@ export class Sources {
     this.#overrides.set(path, path.startsWith("setup.") ? by.replace(/=.*/s, "") : by);
   }
 
-  /** Returns the flag or variable that set exactly this part. */
+  /** Returns the flag or variable that set the plan's value at this path. One that set a parent doesn't count. */
   overrideOf(path: string): string | undefined {
     return this.#overrides.get(path);
   }
 
-  /** Returns true if the scenario, a flag or a variable set exactly this part. */
+  /** Returns true if the scenario, a flag or a variable set the plan's value at this path, and not just a parent. */
   isSet(path: string): boolean {
     return this.#overrides.has(path) || this.#sites.has(path);
   }

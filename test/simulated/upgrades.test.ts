@@ -88,7 +88,7 @@ test("a rolling upgrade stops if the new program exits, and the failure names ea
   assert.match(reasons.at(-1)?.culprits.at(-1) ?? "", /^new \S+ on validator-0$/);
 });
 
-test("a stall of the host machine excuses a node for rejecting blocks after an upgrade only if both happened at the same time", async () => {
+test("an upgraded node that rejects blocks is excused only if the host machine stalled at that time", async () => {
   const run = await upgraded({ targets: "validator-1" }, two({ misbehave: { kind: "stall" } }));
   const outcomeWith = (ms: number) => {
     const events = [

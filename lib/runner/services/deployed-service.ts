@@ -133,7 +133,7 @@ export class DeployedService implements Service {
     const field = portField(this.#planned, port);
     if (field !== "peerPort") return field;
     throw new CodedError("NR-SERVICE-USE", `only nodes and services reach ${port}, the third port of ${this.name}`, {
-      hint: "Make it one of the first two ports.",
+      hint: "Move this port to the first or second place in the service's ports.",
     });
   }
 

@@ -431,7 +431,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
 
   /**
    * Expects all nodes to return to one chain after every fault, within a time limit. That chain must include the blocks
-   * that the network had when the fault ended. In a run without faults, the time limit applies throughout the run.
+   * that the network had when the fault ended. A node that no fault affects must never fall further behind than
+   * chance explains.
    * @param limit `within`: at least two slots; `"10s"` by default, and more for real nodes
    * @example .expectConvergence({ within: "10s" })
    */

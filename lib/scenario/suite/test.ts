@@ -9,7 +9,7 @@ export interface Test {
   readonly id: string;
   readonly title: string;
   readonly tags: readonly string[];
-  /** The file, as the user named it or its folder. */
+  /** The path of the test's file. It begins with the file or folder that the user typed. */
   readonly file: string;
   /** Absent if the plan was made in a file that this one imports. */
   readonly line?: number | undefined;

@@ -250,7 +250,7 @@ test("a panic that the old build has at the same place in other words is a bug o
   assert.doesNotMatch(entries[1]?.what ?? "", /queue|channel/, "a public entry quotes no panic");
 });
 
-test("an old panic excuses a new one in other words only if nothing suggests another cause", () => {
+test("the new build's panic counts as the old build's, reworded, only if nothing suggests another cause", () => {
   const isExcused = (before: Trial, after: Trial, ...more: Parameters<typeof entriesAfter>) =>
     entriesAfter(["new", after], ["old", before], ...more).some(
       ({ name, state }) => state === "in both" && after.failures.some((one) => nameOf(findingOf(one)) === name),
