@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { it, type TestContext } from "node:test";
+import { pathToFileURL } from "node:url";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
@@ -10,14 +11,19 @@ import { nomosRun, readReport, scratch } from "../../support/program.ts";
 
 const EXAMPLES = resolve(import.meta.dirname, "../../../examples");
 
-/** Copies the example to a folder beside it, so that its relative paths work and it has its own runs. */
-function example(t: TestContext): string {
-  const copy = mkdtempSync(join(EXAMPLES, ".test-"));
-  t.after(() => rmSync(copy, { recursive: true, force: true }));
-  for (const file of ["network.test.ts", "package.json", "tsconfig.json", "vitest.config.ts"]) {
-    cpSync(join(EXAMPLES, "vitest", file), join(copy, file));
-  }
-  symlinkSync(join(EXAMPLES, "vitest/node_modules"), join(copy, "node_modules"));
+/** Exports the example as a user does, and installs its packages. The package nomos-run passes on the checkout's library. */
+async function example(t: TestContext): Promise<string> {
+  const cwd = scratch(t);
+  assert.equal((await nomosRun(t, ["docs", "examples/vitest", "--to", "."], { cwd })).code, 0);
+  const copy = join(cwd, "examples/vitest");
+  const modules = join(copy, "node_modules");
+  mkdirSync(join(modules, "nomos-run"), { recursive: true });
+  mkdirSync(join(modules, "@types"));
+  for (const name of [".bin", "vitest"]) symlinkSync(join(EXAMPLES, "vitest/node_modules", name), join(modules, name));
+  symlinkSync(resolve(EXAMPLES, "../node_modules/@types/node"), join(modules, "@types/node"));
+  const library = pathToFileURL(resolve(EXAMPLES, "../lib/index.ts"));
+  writeFileSync(join(modules, "nomos-run/index.js"), `export * from "${library.href}";`);
+  writeFileSync(join(modules, "nomos-run/package.json"), JSON.stringify({ type: "module", exports: "./index.js" }));
   return copy;
 }
 
@@ -43,7 +49,7 @@ const runsIn = (folder: string): string[] => {
 };
 
 it("the vitest example compiles, passes and leaves nothing behind", async (t) => {
-  const cwd = example(t);
+  const cwd = await example(t);
   await assertCompiles(t, cwd);
   const { status, stdout, stderr } = spawnSync(
     join(cwd, "node_modules/.bin/vitest"),
@@ -65,7 +71,7 @@ it("the vitest example compiles, passes and leaves nothing behind", async (t) =>
 });
 
 it("killing vitest during a test leaves no node running", async (t) => {
-  const cwd = example(t);
+  const cwd = await example(t);
   const vitest = spawn(join(cwd, "node_modules/.bin/vitest"), ["run"], { cwd, stdio: "ignore", detached: true });
   const group = -(vitest.pid ?? 0);
   const seen = (what: string, done: (lines: readonly string[]) => boolean) =>
