@@ -51,6 +51,14 @@ test("the docs command answers common questions in its first three hits", () => 
   assert.deepEqual(unanswered, []);
 });
 
+test("a search for a binary finds how to name the node, and doesn't begin with the nodes of 2025", () => {
+  for (const question of ["custom binary", "own binary", "node binary"]) {
+    const anchors = searchSections(sections, question, 3).map(({ anchor }) => anchor);
+    assert.ok(anchors.includes("say-where-the-node-is"), `${question}: ${anchors.join(", ")}`);
+    assert.notEqual(anchors[0], "nodes-of-december-2025", question);
+  }
+});
+
 test("a search for a flag or a variable puts its section before those that have only its words", () => {
   const page = "# Time limit\nA time limit limits the time.\n## Other\nPass --time-limit, or set TIME_LIMIT.\n";
   for (const name of ["--time-limit", "time-limit", "TIME_LIMIT"])
