@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import type { CodedError } from "../../core/errors.ts";
 import { valueError } from "../../core/refusals.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
-import { makeFolder } from "../../host/files/paths.ts";
+import { makeFolder, obstacleTo } from "../../host/files/paths.ts";
 import { counted } from "../../model/evidence/text.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { printable } from "../../report/printable.ts";
@@ -14,8 +14,16 @@ import type { CommandDetail } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { successorOf } from "../manual/former-pages.ts";
 import { allEntries, entriesNamed } from "../manual/glossary.ts";
-import { type Hit, searchSections, sectionsOf, sectionText, withoutComments } from "../manual/search.ts";
-import { corrected } from "../manual/terms.ts";
+import {
+  addressOf,
+  type Hit,
+  searchSections,
+  sectionsOf,
+  sectionText,
+  shortName,
+  withoutComments,
+} from "../manual/search.ts";
+import { corrected, termsOf } from "../manual/terms.ts";
 import { notesTo } from "../notes.ts";
 
 /** A picture's content is in base64. */
@@ -61,13 +69,10 @@ const isPage = ([path]: File) => path.endsWith(".md");
 const isPicture = ([path]: File) => path.endsWith(".png");
 const sectionsIn = ([path, text]: File) => sectionsOf(path, text);
 
-/** Accepts a path as a link has it, which is relative to some page. */
-function shortName(path: string): string {
-  return path.replace(/^(\.\.?\/)+(?=.)/, "").replace(/^docs\/|\.(md|scenario\.ts)$/g, "");
-}
-
 /** Returns the files that a path stands for, and `file` if the path names one file and no folder. */
 function lookUp(path: string, all: readonly File[], isCopy: boolean): { files: readonly File[]; file?: File } {
+  const [only, ...others] = all.filter(([own]) => `/${own}`.toLowerCase().endsWith(`/${path.toLowerCase()}`));
+  if (only && others.length === 0) return { files: [only], file: only };
   const name = shortName(path.replace(/\/$/, ""));
   // Today's pages and folders come before former pages: `scenarios` is both a folder and a former page.
   const exists = all.some(([own]) => shortName(own) === name || own.startsWith(`${name}/`));
@@ -98,7 +103,7 @@ function textOf(file: File, anchor: string | undefined, { errors }: CliContext):
   if (!isPage(file)) return text;
   if (!anchor) return withoutComments(text);
   const sections = sectionsIn(file);
-  const section = sectionText(sections, anchor);
+  const section = sectionText(sections, anchor.toLowerCase());
   if (section) return section;
   const anchors = sections.map((one) => one.anchor);
   const warning = `${path} has no section ${JSON.stringify(anchor)}, so this is the whole page. ${didYouMean(anchor, anchors)}`;
@@ -110,12 +115,14 @@ function textOf(file: File, anchor: string | undefined, { errors }: CliContext):
 function answer(written: string, all: readonly File[], { output, errors }: CliContext): void {
   const sections = all.filter(isPage).flatMap(sectionsIn);
   const [entry] = entriesNamed(written, allEntries());
-  const question = entry ? written : corrected(written, sections.flatMap(({ lines }) => lines).join("\n"));
+  const manual = sections.flatMap(({ lines }) => lines).join("\n");
+  const question = entry || filesAbout(written, all).length > 0 ? written : corrected(written, manual);
   const isMisspeltPage = question !== written && !written.includes(" ") && suggestion(written, all) !== "";
   if (isMisspeltPage) throw unknownPage(written, all);
   const found = [
     ...(entry ? [{ title: entry.name, excerpt: entry.summary, command: `explain ${entry.name}` }] : []),
     ...searchSections(sections, question, MAX_HITS).map(pointerTo),
+    ...filesAbout(question, all),
   ];
   if (found.length === 0) throw unknownPage(written, all, ", and a search of the manual found nothing");
   if (question !== written) notesTo(errors).info(`searching for ${JSON.stringify(question)} instead`);
@@ -129,8 +136,17 @@ interface Pointer {
   readonly command: string;
 }
 
-function pointerTo({ page, anchor, level, headings, excerpt }: Hit): Pointer {
-  return { title: headings.join(": "), excerpt, command: `docs ${shortName(page)}${level > 1 ? `#${anchor}` : ""}` };
+function pointerTo(hit: Hit): Pointer {
+  return { title: hit.headings.join(": "), excerpt: hit.excerpt, command: `docs ${addressOf(hit)}` };
+}
+
+/** Points to the examples and schemas whose name has just the words of the question. */
+function filesAbout(question: string, all: readonly File[]): Pointer[] {
+  const wordsOf = (text: string) => termsOf(text.replace(/[-_]|\..*/g, " ")).join(" ");
+  const asked = wordsOf(question);
+  return all
+    .filter((file) => !isPage(file) && !isPicture(file) && wordsOf(basename(file[0])) === asked)
+    .map(([path]) => ({ title: path, excerpt: "", command: `docs ${shortName(path)}` }));
 }
 
 function pointersText(pointers: readonly Pointer[], screen: Screen): string {
@@ -152,6 +168,8 @@ function withNeeded(files: readonly File[], all: readonly File[]): readonly File
 }
 
 async function copy(files: readonly File[], to: string, { folder, output }: CliContext): Promise<void> {
+  const obstacle = files.map(([path]) => obstacleTo(resolve(folder, to, dirname(path)))).find(Boolean);
+  if (obstacle) throw valueError(`${obstacle} is not a folder`, "Choose another folder.");
   const taken = files.find(([path]) => existsSync(resolve(folder, to, path)));
   if (taken) throw valueError(`${join(to, taken[0])} already exists`, "Choose another folder.");
   for (const file of files) {

@@ -1,10 +1,10 @@
-import { existsSync, lstatSync, statSync } from "node:fs";
-import { resolve as absolute, dirname, join, relative } from "node:path";
+import { existsSync } from "node:fs";
+import { resolve as absolute, join, relative } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
 import { unlessRefused, valueError } from "../../core/refusals.ts";
 import { JOB_WORKERS } from "../../deployers/kubernetes/jobs/job-variables.ts";
-import { attempt } from "../../host/files/attempt.ts";
 import { isSummaryPage, removeOwnFile } from "../../host/files/own-files.ts";
+import { obstacleTo } from "../../host/files/paths.ts";
 import { SEARCH_PAGE } from "../../host/run-folder/latest.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Registry } from "../../model/registry.ts";
@@ -342,8 +342,7 @@ function savedFolder(args: Arguments, { folder }: CliContext): string {
   const home = existsSync(absolute(folder, FINDINGS)) ? folder : projectFolder(args, folder);
   const usual = file === undefined ? absolute(home, FINDINGS) : beside;
   const saved = absolute(folder, args.value("to") ?? usual);
-  let nearest = saved;
-  while (!attempt(() => lstatSync(nearest))) nearest = dirname(nearest);
-  if (attempt(() => statSync(nearest))?.isDirectory()) return saved;
-  throw valueError(`${nearest} is not a folder`, "Name a folder for the failing scenarios with --to.");
+  const obstacle = obstacleTo(saved);
+  if (obstacle === undefined) return saved;
+  throw valueError(`${obstacle} is not a folder`, "Name a folder for the failing scenarios with --to.");
 }

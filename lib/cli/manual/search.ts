@@ -48,6 +48,14 @@ export function sectionsOf(page: string, text: string): Section[] {
   return sections;
 }
 
+/** Returns a file's name for `docs`. Accepts a path as a link has it, which is relative to some page. */
+export function shortName(path: string): string {
+  return path.replace(/^(\.\.?\/)+(?=.)/, "").replace(/^docs\/|\.(md|scenario\.ts)$/g, "");
+}
+
+/** Returns the argument with which `docs` prints a section. */
+export const addressOf = ({ page, anchor, level }: Section) => `${shortName(page)}${level > 1 ? `#${anchor}` : ""}`;
+
 /** Returns a section with its subsections, or undefined if the page has no such anchor. */
 export function sectionText(sections: readonly Section[], anchor: string): string | undefined {
   const [first, ...later] = sections.slice(sections.findIndex((one) => one.anchor === anchor));
@@ -114,4 +122,29 @@ function excerptOf({ lines }: Section, terms: readonly string[]): string {
   const texts = lines.slice(1).map((line) => withoutLinks(line).trim());
   const [best = ""] = texts.filter((line) => /^(?!```).*\w/.test(line)).sort((a, b) => matchesIn(b) - matchesIn(a));
   return best;
+}
+
+interface Mention extends Hit {
+  /** True if the excerpt is the table row that describes the name. */
+  readonly isRow: boolean;
+}
+
+/**
+ * Returns the sections that have exactly this name, each with the line that has it. A plain word counts only as code.
+ * Sections with a table row for the name come first, and then the guides.
+ */
+export function mentionsOf(name: string, sections: readonly Section[]): Mention[] {
+  const exact = name.replace(/\W/g, "\\$&");
+  const mention = new RegExp(isName(name) ? `(?<![\\w-])${exact}(?![\\w-])` : `\`${exact}\``);
+  // The row "`NOMOS_WALLET_ALICE`, ..." describes the variable of every wallet.
+  const family = /^NOMOS_[A-Z]+_/.exec(name)?.[0] ?? exact;
+  const row = new RegExp(`^\\| \`(${exact}\`|${family}\\w+\`, \\.{3})`);
+  const rank = ({ page, isRow }: Mention) => weightOfPage(page) + Number(isRow);
+  return sections
+    .flatMap((section) => {
+      const lines = withoutLinks(section.lines.join("\n")).split("\n");
+      const excerpt = lines.find((line) => row.test(line)) ?? lines.find((line) => mention.test(line));
+      return excerpt === undefined ? [] : { ...section, excerpt, isRow: row.test(excerpt) };
+    })
+    .sort((a, b) => rank(b) - rank(a));
 }

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, realpathSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readdirSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
@@ -56,6 +56,12 @@ export function makeFolderSync(path: string): void {
     attempt(() => mkdirSync(folder), ["EEXIST"]);
     hideFromGit(folder);
   }
+}
+
+/** Returns the file or broken link that keeps an absolute path from being a folder, if there is one. */
+export function obstacleTo(folder: string): string | undefined {
+  const nearest = [folder, ...foldersAbove(folder)].find((path) => attempt(() => lstatSync(path)));
+  return nearest && !attempt(() => statSync(nearest))?.isDirectory() ? nearest : undefined;
 }
 
 async function isFolder(path: string): Promise<boolean> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import test from "node:test";
 import { ask } from "../../support/ask.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
@@ -118,4 +118,56 @@ test("the help command warns of a word that is no command, and still exits with 
   const { code, stderr } = await nomosRun(t, ["help", "explor"], { cwd: scratch(t) });
   assert.equal(code, 0);
   assert.match(stderr, /^warning: there is no command "explor"\. Did you mean explore\?/);
+});
+
+test("the docs command prints a file by its name alone, also if a page has a similar name", async (t) => {
+  const cwd = scratch(t);
+  for (const path of [
+    "examples/indexer/indexer.py",
+    "assets/schemas/run.schema.json",
+    "scenarios/partition.scenario.ts",
+    "scenarios/upgrade.scenario.ts",
+    "scenarios/steps/faults.scenario.ts",
+  ]) {
+    const text = readFileSync(join(import.meta.dirname, "../../..", path), "utf8");
+    assert.equal((await ask(["docs", basename(path)], { cwd })).stdout, text, path);
+  }
+});
+
+test("a search also finds the example or the schema that has the question as its name", async (t) => {
+  const cwd = scratch(t);
+  for (const [question, name] of [
+    ["smoke", "scenarios/smoke"],
+    ["custom-workload", "scenarios/custom-workload"],
+    ["rolling restarts", "scenarios/rolling-restart"],
+    ["payroll", "scenarios/tasks/payroll"],
+    ["binding", "assets/schemas/binding.schema.json"],
+  ] as const)
+    assert.ok((await ask(["docs", question], { cwd })).stdout.includes(`  nomos-run docs ${name}\n`), question);
+});
+
+test("the docs command writes nothing if a file is where it needs a folder", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "scenarios"), "mine");
+  for (const to of ["scenarios", "scenarios/below", "."]) {
+    const { code, stderr } = await ask(["docs", "--to", to], { cwd });
+    assert.equal(code, 64, to);
+    assert.match(stderr, /NR-CLI-VALUE: .*scenarios is not a folder/);
+  }
+  assert.deepEqual(readdirSync(cwd), ["scenarios"]);
+});
+
+test("the docs command takes an anchor in any case", async (t) => {
+  const cwd = scratch(t);
+  assert.deepEqual(await ask(["docs", "checks#LOGS"], { cwd }), await ask(["docs", "checks#logs"], { cwd }));
+});
+
+test("no example names a path outside the examples, which only a checkout would have", async (t) => {
+  const cwd = scratch(t);
+  await ask(["docs", "--to", "."], { cwd });
+  const files = globSync("{examples,scenarios}/**/*.*", { cwd });
+  assert.deepEqual(
+    files.filter((path) => /["']\.\.\//.test(readFileSync(join(cwd, path), "utf8"))),
+    [],
+  );
 });
