@@ -42,6 +42,8 @@ export interface CommandDetail {
   readonly explainsArgument?: true;
   /** True if the words after `--` are another program's command line. */
   readonly takesTrailing?: boolean;
+  /** Returns the advice for an argument that the command doesn't take. The default is the command's usage. */
+  adviceFor?(argument: string): string;
   /** Example command lines, without the program's name, each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   /**

@@ -123,7 +123,7 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     load: async () => (await import("./commands/bundle.ts")).bundleCommand,
   },
   env: {
-    summary: "Show every environment variable, its current value and where that comes from",
+    summary: "Show the variables that configure nomos-run, with their values and sources",
     load: async () => (await import("./commands/env.ts")).envCommand,
   },
   "docs [words...]": {

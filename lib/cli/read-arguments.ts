@@ -126,7 +126,8 @@ function checkPositionals(command: Command, positionals: readonly string[]): voi
   if (missing !== undefined) throw argumentError(`${missing} is missing`, usage);
   if (positionals.length > most) {
     const extra = positionals.slice(most).map((each) => JSON.stringify(each));
-    throw argumentError(`\`nomos-run ${command.name}\` doesn't take ${extra.join(", ")}`, usage);
+    const advice = command.adviceFor?.(positionals[most] ?? "") ?? usage;
+    throw argumentError(`\`nomos-run ${command.name}\` doesn't take ${extra.join(", ")}`, advice);
   }
 }
 

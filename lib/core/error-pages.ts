@@ -67,7 +67,7 @@ export const ERROR_PAGES: Readonly<Partial<Record<ErrorCode, string>>> = {
   "NR-NODE-CONFIG": "Usually, nodeConfigPatch in the scenario sets an unknown field or an invalid value.",
   "NR-NODE-TIMEOUT": "The node is paused, overloaded or hung. Look at its log and at the machine's load.",
   "NR-PLAN-ENVIRONMENT":
-    "nomos-run env lists all variables. nomos-run explain VARIABLE shows the valid values of a variable, or what replaces a variable of the Rust framework. See also docs/reference/commands.md.",
+    "nomos-run env lists the variables that configure nomos-run. nomos-run explain VARIABLE shows the valid values of a variable, or what replaces a variable of the Rust framework. See also docs/reference/commands.md.",
   "NR-PLAN-LOCK-ALTERED": "To judge a recorded run against different limits, use nomos-run recheck --set.",
   "NR-PLAN-LOCK-FOREIGN": "environment.build in a plan.lock.json names the version that wrote it.",
   "NR-PLAN-PARTITION":

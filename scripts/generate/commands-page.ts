@@ -19,7 +19,7 @@ const LOOK_UP = `## Environment variables
 
 A flag overrides an environment variable, which overrides the scenario file. These commands describe the variables:
 
-    nomos-run env                        # lists each variable with its meaning, its default and its current value
+    nomos-run env                        # lists the variables that configure nomos-run, with their defaults and values
     nomos-run explain NOMOS_LOG_LEVEL    # shows the valid values of one variable
 
 A variable that is empty or \`false\` is turned off. The value \`0\` also turns a variable off, unless 0 is a valid number for that variable.

@@ -11,6 +11,8 @@ import { CHECK_TEXTS, type CheckText, SHARED_VIOLATIONS, type ViolationText } fr
 
 export interface Entry {
   readonly name: string;
+  /** Further names that stand for the same thing. */
+  readonly aliases?: readonly string[];
   /** One line that says what the name stands for. */
   readonly summary: string;
   /** Text in Markdown. A paragraph that begins with `- ` is an item of a list. */
@@ -32,10 +34,14 @@ export function allEntries(): readonly Entry[] {
   return Object.values(GLOSSARY).flatMap(({ entries }) => entries());
 }
 
+/** Leaves out the punctuation, quotes and brackets around a pasted name. */
+export const bareName = (written: string) => /[\w-](.*\w)?/s.exec(written)?.[0] ?? written;
+
 /** Returns the entries of a name in any case. An error code may lack its prefix. */
 export function entriesNamed(written: string, entries: readonly Entry[]): readonly Entry[] {
-  const wanted = written.toLowerCase();
-  return entries.filter(({ name }) => [wanted, `nr-${wanted}`].includes(name.toLowerCase()));
+  const wanted = bareName(written).toLowerCase();
+  const isWanted = (name: string) => [wanted, `nr-${wanted}`].includes(name.toLowerCase());
+  return entries.filter(({ name, aliases = [] }) => [name, ...aliases].some(isWanted));
 }
 
 function errorEntries(): readonly Entry[] {
@@ -84,10 +90,11 @@ function violationEntries(violations: readonly ViolationText[], owner: string): 
 
 function variableEntries(): readonly Entry[] {
   return [
-    ...ENVIRONMENT.map(({ name, meaning, form }) => ({
+    ...ENVIRONMENT.map(({ name, names, formerName, meaning, form }) => ({
       name,
+      aliases: names,
       summary: meaning,
-      paragraphs: [`Valid values: ${form}.`],
+      paragraphs: [`Valid values: ${form}.`, ...(formerName ? [`Its former name \`${formerName}\` still works.`] : [])],
     })),
     ...OTHER_VARIABLES.map(({ name, meaning }) => ({ name, summary: meaning, paragraphs: [] })),
     ...ORIGINAL_VARIABLES.map(({ name, fate, advice }) => ({

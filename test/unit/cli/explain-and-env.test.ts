@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { builtTexts } from "../../../lib/scenario/loader/declarations.ts";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";
 
@@ -9,7 +10,7 @@ test("explain describes any error code, and lists them all when given none", asy
   assert.equal(code, 0);
   assert.match(
     stdout,
-    /^NR-PLAN-TX-RATE: The transaction rate exceeds what the wallets can send \(exit code 64\)\n\n {2}A wallet[^]*\.\n$/,
+    /^NR-PLAN-TX-RATE: The transaction rate exceeds what the wallets can send \(exit code 64\)\n\n {2}A wallet.*\.\n\n {2}More: .*\n$/,
   );
   const short = await ask(["explain", "NR-PLAN-NO-NODES"], { cwd });
   assert.match(short.stdout, /^NR-PLAN-NO-NODES: The network has no nodes \(exit code 64\)\n\n {2}The error's message/);
@@ -49,4 +50,54 @@ test("env shows each value and its source, and which variables are invalid or ha
 
   const all = await ask(["env", "--all"], { cwd: scratch(t), env });
   assert.match(all.stdout, /\nK8S_RUNNER_NODE_HOST +no +dropped: The runner reaches pods through the API server/);
+});
+
+test("explain points to the section that describes a variable of an app's test or of a CI job", async (t) => {
+  const cwd = scratch(t);
+  for (const [name, text] of [
+    ["NOMOS_CONTROL", /The URL of the control API.*\n\n {2}More: nomos-run docs own-tests#run-a-test-command\n/],
+    ["nomos_api", /^NOMOS_API: [^]*first node's HTTP API/],
+    ["NOMOS_WALLET_BOB", /The public key of each wallet/],
+    ["NOMOS_API_EXECUTOR_7", /The URL of each node and service/],
+    ["NOMOS_SEARCH_BUDGET", /How long the nightly search takes[^]*More: nomos-run docs ci#/],
+    ["NOMOS_RUN_DEPLOYER", /^NOMOS_RUN_BACKEND: [^]*former name `NOMOS_RUN_DEPLOYER`/],
+    ["LOGOS_BLOCKCHAIN_LOG_LEVEL", /^NOMOS_LOG_LEVEL: /],
+  ] as const)
+    assert.match((await ask(["explain", name], { cwd })).stdout, text);
+  for (const name of ["NOMOS_CONTRO", "NOMOS_RUN_NOTHING", "the", ".*", ""])
+    assert.equal((await ask(["explain", name], { cwd })).code, 64, name);
+  assert.match((await ask(["explain", "NOMOS_CONTRL"], { cwd })).stderr, /Did you mean NOMOS_CONTROL\?/);
+});
+
+test("explain knows each variable and error code in the manual, and names a section that mentions it", async (t) => {
+  const cwd = scratch(t);
+  const texts = [...builtTexts("manual.br", "the manual")].filter(([path]) => /^docs\/.*\.md$/.test(path));
+  const names = new Set(texts.flatMap(([, text]) => text.match(/\b(NOMOS_\w+|NR(-[A-Z]+)+)\b/g) ?? []));
+  assert.ok(names.has("NR-SIM-OUTSIDE") && names.has("NOMOS_NODE_BUILD"));
+  for (const name of names) {
+    const { stdout } = await ask(["explain", name], { cwd });
+    const [, section = "no section"] = /More: nomos-run docs (\S+)/.exec(stdout) ?? [];
+    const printed = await ask(["docs", section], { cwd });
+    const family = /^NOMOS_(API|WALLET)_/.exec(name)?.[0];
+    assert.ok(printed.stdout.includes(family ?? name) && printed.stderr === "", `${name}: ${section}`);
+  }
+});
+
+test("explain takes a name that was pasted with punctuation, quotes or brackets", async (t) => {
+  const explain = (name: string) => ask(["explain", name], { cwd: scratch(t) });
+  for (const [name, pasted] of [
+    ["NR-SIM-STANDSTILL", "NR-SIM-STANDSTILL."],
+    ["NR-SIM-STANDSTILL", " [NR-SIM-STANDSTILL]: "],
+    ["block.seen", "“block.seen”,"],
+    ["price-off-rule", "`chain-rules (price-off-rule)`"],
+    ["NOMOS_API", "$NOMOS_API"],
+    ["events", "'events'"],
+  ] as const)
+    assert.deepEqual(await explain(pasted), await explain(name));
+});
+
+test("env points to explain when it is given a name", async (t) => {
+  const { code, stderr } = await ask(["env", "NOMOS_API"], { cwd: scratch(t) });
+  assert.equal(code, 64);
+  assert.match(stderr, /`nomos-run explain NOMOS_API`/);
 });

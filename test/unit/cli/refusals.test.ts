@@ -285,7 +285,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown error code",
     line: "explain NR-PLAN-TXRATE",
     says: `error NR-CLI-VALUE: there is no error code, check, rule, event or variable "NR-PLAN-TXRATE"
-  Did you mean NR-PLAN-TX-RATE? \`nomos-run explain\` lists them all.`,
+  Did you mean NR-PLAN-TX-RATE? \`nomos-run explain\` lists names, and \`nomos-run docs\` searches the manual.`,
   },
   {
     what: "a variable that would change the network",

@@ -178,7 +178,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     what: "an error code named __proto__",
     line: "explain __proto__",
     says: `error NR-CLI-VALUE: there is no error code, check, rule, event or variable "__proto__"
-  \`nomos-run explain\` lists them all.`,
+  \`nomos-run explain\` lists names, and \`nomos-run docs\` searches the manual.`,
   },
   {
     what: "explain with two codes",
