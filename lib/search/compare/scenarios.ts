@@ -18,7 +18,7 @@ import { withSize } from "../generate/draw.ts";
 import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import type { Space } from "../generate/space.ts";
-import { throughEpochs, withChain } from "../generate/themes/settings.ts";
+import { QUICK_K, throughEpochs, withChain } from "../generate/themes/settings.ts";
 import { withDrive, withExpectation, withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
@@ -130,7 +130,10 @@ export class Scenarios {
    */
   acrossEpochs(): Scenario | null {
     if (!this.#canSet("epoch")) return null;
-    return this.#ofBoth(throughEpochs(this.#busy, this.#planner.resolve(this.#busy).plan, 1, MIXED_EPOCHS));
+    const resolved = this.#planner.resolve(this.#busy);
+    const withK = (quickK: number) => throughEpochs(this.#busy, { resolved, quickK }, 1, MIXED_EPOCHS);
+    // The planner raises a k that is unsafe for these nodes, which makes epochs longer.
+    return this.#ofBoth(withK(resolvedIfValid(withK(QUICK_K), this.#planner)?.plan.consensus.k ?? QUICK_K));
   }
 
   /** Upgrades all nodes at once, so that each must recover from its own disk instead of from a peer. */

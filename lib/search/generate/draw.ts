@@ -17,6 +17,7 @@ import { withFoundations } from "./mixes.ts";
 import { canLoseQuorum, losesQuorum, withOutages } from "./outage.ts";
 import { checked, type Planner } from "./planner.ts";
 import { asBuilt, possibleFaults, type Space } from "./space.ts";
+import { QUICK_K } from "./themes/settings.ts";
 import { smallestOf } from "./themes/smallest.ts";
 import { type Theme, withFewFeeNotes } from "./themes/theme.ts";
 import { THEMES } from "./themes/themes.ts";
@@ -105,8 +106,10 @@ interface Themed {
 function withThemes(
   start: Themed,
   mix: readonly string[],
-  { space, seed, planner, accept }: { space: Space; seed: string; planner: Planner; accept: Accept },
+  context: { space: Space; seed: string; planner: Planner; accept: Accept },
+  quickK = QUICK_K,
 ): Themed {
+  const { space, seed, planner, accept } = context;
   const { isSimulated, isGrown = false } = space;
   const withTheme = (sofar: Themed, theme: Theme): Themed => {
     const themes = [...sofar.themes, theme];
@@ -120,6 +123,7 @@ function withThemes(
       nodeKind: asBuilt(planner.kindOf(sofar.resolved), space),
       isSimulated,
       isGrown,
+      quickK,
       bounds: space,
     };
     for (let left = THEME_DRAWS; left > 0; left--) {
@@ -131,7 +135,10 @@ function withThemes(
     }
     return sofar;
   };
-  return THEMES.filter(({ name }) => mix.includes(name)).reduce(withTheme, start);
+  const themed = THEMES.filter(({ name }) => mix.includes(name)).reduce(withTheme, start);
+  // The planner raises a k that is unsafe for these nodes. That makes epochs longer, so the themes must be timed again.
+  const { k } = themed.resolved.plan.consensus;
+  return themed.document.consensus.k === quickK && k > quickK ? withThemes(start, mix, context, k) : themed;
 }
 
 /** Returns true if the plan would skip a fault, so that the trial wouldn't test what its theme is about. */

@@ -172,7 +172,7 @@ test(
     for (const document of documents.filter(({ chain }) => chain?.epoch)) {
       const { plan } = logos.resolve(document);
       const epochs = plan.durationMs / (epochSlots(plan) * plan.consensus.slotMs);
-      assert.ok(epochs > 2, `another theme has raised k to ${plan.consensus.k}, which leaves ${epochs} epochs`);
+      assert.ok(epochs > 3, `the planner has raised k to ${plan.consensus.k}, which leaves ${epochs} epochs`);
     }
     const offering = documents.find(({ workloads }) => workloads.some(({ kind }) => kind === "test-peer"));
     assert.equal(offering?.chain?.settings?.uncleWindow, 12);
@@ -186,6 +186,16 @@ test(
     assert.ok(documents.every(({ expectations }) => expectations.every(({ kind }) => kind !== "liveness")));
   },
 );
+
+test("a mixed network of logos nodes lasts four epochs, also if the planner raises k", () => {
+  const { logos, inRealTime } = forRealNodes();
+  const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [], mayBeTwin: true } } as const;
+  const job = new Scenarios(inRealTime, builds, logos).acrossEpochs()?.jobFor("mixed", 1);
+  assert.equal(job?.type, "document");
+  const { plan } = logos.resolve({ ...job.document, programs: [builds.old, builds.new] });
+  const epochs = plan.durationMs / (epochSlots(plan) * plan.consensus.slotMs);
+  assert.ok(epochs >= 4, `k is ${plan.consensus.k}, which leaves ${epochs} epochs`);
+});
 
 test("an upgrade within a trial on logos nodes leaves time for its rollback", () => {
   const { logos, inRealTime } = forRealNodes();

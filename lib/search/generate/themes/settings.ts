@@ -20,10 +20,12 @@ export const shortEpochs: Theme = {
   name: "short-epochs",
   about: "five epochs or more pass",
   lacks: (subject) => lacksFeature(subject, "epoch", "epochs"),
-  add(document, { isSimulated, random, resolved: { plan } }) {
+  add(document, draw) {
+    const { isSimulated, random } = draw;
+    const { plan } = draw.resolved;
     // Sometimes keep the plan's own k. That allows any distribution of stake, but the trial takes three times as long.
     const keepsK = random.int(1, isSimulated ? 4 : 8) === 1;
-    if (!keepsK) return throughEpochs(document, plan, random.int(0, plan.topology.nodes.length - 1));
+    if (!keepsK) return throughEpochs(document, draw, random.int(0, plan.topology.nodes.length - 1));
     const epochal = withChain(document, { epoch: SHORTEST_EPOCH });
     return withDrive(epochal, EPOCHS * epochMs(epochal, plan));
   },
@@ -34,10 +36,12 @@ export const blend: Theme = {
   name: "blend",
   about: "blocks travel through the Blend mix network, with providers and edge nodes",
   lacks: (subject) => lacksFeature(subject, "blend", "Blend"),
-  add(document, { random, resolved: { plan } }) {
+  add(document, draw) {
+    const { random } = draw;
+    const { plan } = draw.resolved;
     const providers = random.int(2, plan.topology.nodes.length);
     const settings = { ...DEFAULT_BLEND, providers, layers: random.pick([1, 1, 2]) };
-    const blended = withChain(withQuickEpochs(document, plan, 0), { blend: settings });
+    const blended = withChain(withQuickEpochs(document, draw, 0), { blend: settings });
     return withDrive(blended, (EPOCHS + 1) * epochMs(blended, plan));
   },
   cut: (document) => without(document, "blend"),
@@ -124,29 +128,37 @@ export function withChain(document: WrittenDocument, chain: ChainDefinition): Wr
   return { ...document, chain: { ...document.chain, ...chain } };
 }
 
-const QUICK_K = 6;
+/** The k that themes try first when they want blocks to become final soon. */
+export const QUICK_K = 6;
 /** One node gets this many times the stake of each other one. */
 const MAIN_STAKE = 12;
+
+type Quick = Pick<ThemeDraw, "resolved" | "quickK">;
 
 /**
  * Makes blocks final sooner with a small k. That is safe only if forks stay short, so node `main` gets most of the
  * stake.
  */
-export function withQuickFinality(document: WrittenDocument, { topology }: Plan, main: number): WrittenDocument {
+export function withQuickFinality(
+  document: WrittenDocument,
+  { resolved, quickK }: Quick,
+  main: number,
+): WrittenDocument {
+  const { topology } = resolved.plan;
   const stakes = { [main]: MAIN_STAKE * DEFAULT_STAKE * Math.max(1, topology.nodes.length - 1) };
-  const quick = { consensus: { ...document.consensus, k: QUICK_K }, topology: { ...document.topology, stakes } };
+  const quick = { consensus: { ...document.consensus, k: quickK }, topology: { ...document.topology, stakes } };
   return { ...document, ...quick };
 }
 
 /** Makes epochs as short as possible. That needs a small k, because an epoch lasts at least 3 k blocks. */
-function withQuickEpochs(document: WrittenDocument, plan: Plan, main: number): WrittenDocument {
-  return withChain(withQuickFinality(document, plan, main), { epoch: SHORTEST_EPOCH });
+function withQuickEpochs(document: WrittenDocument, quick: Quick, main: number): WrittenDocument {
+  return withChain(withQuickFinality(document, quick, main), { epoch: SHORTEST_EPOCH });
 }
 
 /** Lets a scenario last several quick epochs. The node with the index `main` makes most blocks. */
-export function throughEpochs(document: WrittenDocument, plan: Plan, main: number, epochs = EPOCHS): WrittenDocument {
-  const epochal = withQuickEpochs(document, plan, main);
-  return withDrive(epochal, epochs * epochMs(epochal, plan));
+export function throughEpochs(document: WrittenDocument, quick: Quick, main: number, epochs = EPOCHS): WrittenDocument {
+  const epochal = withQuickEpochs(document, quick, main);
+  return withDrive(epochal, epochs * epochMs(epochal, quick.resolved.plan));
 }
 
 export function epochMs({ chain, consensus: { k } }: WrittenDocument, plan: Plan): number {

@@ -108,8 +108,7 @@ function onLastNode(document: WrittenDocument, draw: ThemeDraw): FaultSequence {
 }
 
 /** Lowers k so that blocks become final soon. Only for trials that don't test forks. */
-const quick: Add = (document, { bounds, resolved: { plan } }) =>
-  bounds.stakes ? withQuickFinality(document, plan, 0) : document;
+const quick: Add = (document, draw) => (draw.bounds.stakes ? withQuickFinality(document, draw, 0) : document);
 
 /** The seed that stands for "no seed": an operation then makes its simplest choices instead of random ones. */
 const PLAIN = 0;
@@ -152,7 +151,7 @@ function withFewItems(kinds: readonly OperationKind[], more: Partial<Operation> 
 }
 
 function forEpochs(epochs: number): Add {
-  return (document, draw) => throughEpochs(document, draw.resolved.plan, 0, epochs);
+  return (document, draw) => throughEpochs(document, draw, 0, epochs);
 }
 
 function withSetting(settings: NodeSettings): Add {
@@ -174,10 +173,6 @@ function faulting(hit: (sequence: FaultSequence, blockMs: number) => FaultSequen
 const LEADING_BLOCKS = 20;
 /** A k so large that a partition of more than a minute ends before its blocks become final. */
 const LONG_CUT_K = 50;
-/**
- * The node restarts after these numbers of blocks, when its last final block is in the first and the third short epoch.
- */
-const RESTARTS = { first: 12, second: 40 } as const;
 const BOTH_WAYS = { oneWay: false } as const;
 
 /**
@@ -190,6 +185,8 @@ const BOTH_WAYS = { oneWay: false } as const;
 const restartingTwice: Add = (document, draw) => {
   const nodes = roster(document.topology);
   const { name: node, index, stake } = must(nodes.at(-1), "a node");
+  // A short epoch has 3 k blocks. After these numbers of blocks, the last final one is in the first and the third epoch.
+  const [first, second] = [2 * draw.quickK, 7 * draw.quickK];
   const after = { node, age: "restarted" } as const;
   const before = sending(3, ({ messageBytes }) => [
     { kind: "large-message", wallet: 4, bytes: Math.min(messageBytes, 2 ** 15) },
@@ -203,16 +200,16 @@ const restartingTwice: Add = (document, draw) => {
     { kind: "held", wallet: 4, node },
     { kind: "held", wallet: 1, node },
   ]);
-  const later = sending(5, () => [{ kind: "reward", wallet: 4, node }], RESTARTS.second + traffic.RESTART_BLOCKS);
+  const later = sending(5, () => [{ kind: "reward", wallet: 4, node }], second + traffic.RESTART_BLOCKS);
   // Raise the node's stake, so that it nearly always earns a reward that a restart could lose. Forks still stay short.
   const stakes = { ...document.topology.stakes, [index]: Math.max(stake, 3 * DEFAULT_STAKE) };
   const busy = inTurn(before, later)({ ...document, topology: { ...document.topology, stakes } }, draw);
   const sequence = new FaultSequence(busy, draw, [node]);
   const { blockMs } = sequence;
   return sequence
-    .wait(RESTARTS.first * blockMs)
+    .wait(first * blockMs)
     .hit("stop", traffic.RESTART_BLOCKS * blockMs)
-    .wait((RESTARTS.second - RESTARTS.first) * blockMs)
+    .wait((second - first) * blockMs)
     .hit("stop", traffic.RESTART_BLOCKS * blockMs)
     .stop();
 };
@@ -264,7 +261,9 @@ const SMALLEST = new Map<Theme, Add>([
   // third.
   [
     traffic.idleTimes,
-    inTurn(sending(6, withFewItems(["payment", "message"])), sending(10, withFewItems(["payment", "claim"]), 48)),
+    inTurn(sending(6, withFewItems(["payment", "message"])), (document, draw) =>
+      sending(10, withFewItems(["payment", "claim"]), 8 * draw.quickK)(document, draw),
+    ),
   ],
   [traffic.savedState, restartingTwice],
   // A full disk often damages a node, which would spoil a later fault.

@@ -35,6 +35,8 @@ export interface ThemeDraw extends Subject {
   readonly random: Random;
   /** True if the trial starts from a long chain that the search has grown. */
   readonly isGrown: boolean;
+  /** The k for a theme that wants blocks to become final soon, or epochs to be short. */
+  readonly quickK: number;
 }
 
 export interface Theme {
