@@ -32,6 +32,8 @@ const ROLES = ["crash", "proof", "answer", "split", "symptom", "lead"] as const;
 
 /** The routes that have rules of their own, by the start of the names of their violations. */
 const JUDGED_ROUTES = [
+  ["headers-differ", "GET /cryptarchia/headers"],
+  ["final-blocks-differ", "GET /cryptarchia/blocks"],
   ["final-stream-", "GET /cryptarchia/lib-stream"],
   ["block-stream-", "GET /cryptarchia/events/blocks/stream"],
 ] as const;

@@ -24,6 +24,9 @@ const NAMES = {
   "final depth": "finding chain-rules (final-too-early)",
   "last final": "value GET /cryptarchia/info lib",
   "final list": "value GET /cryptarchia/headers",
+  "list rule": "finding chain-rules (headers-differ)",
+  "slots rule": "finding chain-rules (final-blocks-differ)",
+  "slots list": "value GET /cryptarchia/blocks",
   "final field": "value GET /cryptarchia/blocks_range *.lib_slot",
   "block field": "value GET /cryptarchia/blocks_range *.block.header.slot",
 };
@@ -88,6 +91,11 @@ test("a mismatch in a stream's lines is grouped with the violated rule about tha
   const all: Shown[] = ["stream line", "stream rule", "tip"];
   assert.deepEqual(groupsOf([all, all, ["stream rule"]]), { "stream line": "stream rule" });
   assert.deepEqual(groupsOf([all, all, ["stream line"]]), {});
+});
+
+test("a differing list of blocks or headers is grouped with the violated rule about that list", () => {
+  const all: Shown[] = ["slots list", "slots rule", "final list", "list rule"];
+  assert.deepEqual(groupsOf([all, all]), { "slots list": "slots rule", "final list": "list rule" });
 });
 
 test("a delay or a logged error counts as a symptom of a failure until a run shows it without any failure", () => {
