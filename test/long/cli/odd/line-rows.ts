@@ -190,7 +190,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     what: "an argument to the env command",
     line: "env extra",
     says: `error NR-CLI-ARGUMENT: \`nomos-run env\` doesn't take "extra"
-  Usage: nomos-run env`,
+  \`nomos-run explain extra\` describes one variable.`,
   },
   {
     what: "recheck without a run",
