@@ -351,11 +351,18 @@ test("a comparison uses a smaller scenario than the original to decide whether a
     ({ state, observation }) => state === "new" && observation.failure,
   );
   const driveOf = (found?: Case) => Number(found?.first.run?.document.durationMs);
-  const drives = question?.openCases.filter(({ hits }) => hits > 0).map(driveOf) ?? [];
+  const [decisive] = question?.openCases ?? [];
+  const small = question?.cases.find(({ scenario }) => scenario.isShort);
   const first = comparison.questions.observations.find(
     ({ observation }) => observation.subject === question?.observation.subject,
   );
-  assert.ok(Math.min(...drives) < driveOf(first?.cases[0]), drives.join());
+  assert.ok(small && decisive);
+  assert.ok(driveOf(small) < driveOf(first?.cases[0]), `the small scenario lasts ${driveOf(small)} ms`);
+  // The comparison repeats the scenario whose first run was quicker. On a busy machine, that can be the original.
+  assert.ok(
+    decisive.seconds <= small.seconds,
+    `it repeated a run of ${decisive.seconds} s, and not ${small.seconds} s`,
+  );
 });
 
 test("a comparison fails if the builds report different balances on the same chain, and quotes both", async (t) => {
