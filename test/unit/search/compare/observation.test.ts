@@ -57,7 +57,7 @@ function results() {
  * Starts the investigation of whether the bug in the trial that `showing` returns is new. A scenario with a higher
  * number is longer.
  */
-function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = false } = {}) {
+function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = false, isTrial = false } = {}) {
   const table = results();
   const seen = Object.assign(new Seen({} as WrittenDocument, { program: {} } as NodeKind), {
     isPresumedOld: () => isPresumedOld,
@@ -74,7 +74,11 @@ function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = fa
     isExplained: () => false,
   });
   const see = (number: number, first = showing()) => {
-    const found = { scenario: scenarioNamed(`${number}`), first, seconds: number };
+    const found = {
+      scenario: { ...scenarioNamed(`${number}`), ...(isTrial && { trial: number }) },
+      first,
+      seconds: number,
+    };
     shown[side].add(first);
     if (new Shown().add(first).has(observation)) question.add(found);
     return found;
@@ -232,6 +236,71 @@ test(
     );
   },
 );
+
+/** Returns a run in which one node has a failure. Of two builds, only `validator-0` runs the new one. */
+function failingAt(node: string, bug: string, { role = "proof" as Role, faults = [] as string[] } = {}): Trial {
+  const { run, ...trial } = runWith([bug], { faults }, "ledger", role);
+  const failures = trial.failures.map((one) => ({ ...one, trace: { node } }));
+  return {
+    ...trial,
+    failures,
+    run: { ...run, observed: { facts: [], newNodes: ["validator-0"] } },
+  } as unknown as Trial;
+}
+
+test("a rare bug of an old node in a mixed network is presumed old once a repeat lacks it", () => {
+  const afterControl = (first: () => Trial) => {
+    const asked = asking(first, { side: "mixed", isTrial: true });
+    asked.run(1, "old", clean);
+    asked.run(1, "new", clean);
+    return asked;
+  };
+  const ofOldNode = () => failingAt("validator-1", "bug");
+  const rare = afterControl(ofOldNode);
+  assert.equal(rare.question.state, "undecided", "the new build may provoke it every time");
+  rare.run(1, "mixed", clean);
+  assert.equal(rare.question.state, "in both");
+  assert.match(rare.question.describe().evidence ?? "", /^presumed: only a node of the old build has shown it/);
+  rare.decide((side) => (side === "mixed" ? ofOldNode() : clean()));
+  assert.equal(rare.question.state, "new", "one miss proves nothing");
+
+  const twice = afterControl(ofOldNode);
+  twice.run(1, "mixed", clean);
+  twice.see(2);
+  assert.equal(twice.question.state, "undecided", "a second scenario has shown it");
+
+  for (const first of [
+    () => failingAt("validator-0", "bug"),
+    () => failingAt("validator-1", "late", { role: "symptom" }),
+  ]) {
+    const { question, run } = afterControl(first);
+    run(1, "mixed", clean, 3);
+    assert.equal(question.state, "undecided", "the new build may be at fault");
+  }
+});
+
+test("a broken rule after a full disk is presumed old if the old build breaks another one on that node", () => {
+  const faults = ["disk-full"];
+  const mine = () => failingAt("validator-1", "tip without blocks", { faults });
+  const afterControl = (first: () => Trial, control: () => Trial) => {
+    const asked = asking(first);
+    asked.run(1, "old", control);
+    return asked;
+  };
+  const theirs = () => failingAt("validator-1", "height fell", { faults });
+  const { question, decide } = afterControl(mine, theirs);
+  assert.equal(question.state, "in both");
+  decide((side) => (side === "new" ? mine() : theirs()));
+  assert.equal(question.state, "new", "only the new build repeats it");
+
+  for (const [first, control] of [
+    [mine, clean],
+    [mine, () => failingAt("validator-2", "height fell", { faults })],
+    [() => failingAt("validator-1", "exit", { faults, role: "crash" }), theirs],
+    [() => failingAt("validator-1", "tip without blocks", { faults: ["kill"] }), theirs],
+  ] as const)
+    assert.equal(afterControl(first, control).question.state, "undecided");
+});
 
 test(
   "in a comparison, an anomaly stays unexplained until it recurs, and is then undecided until enough runs confirm it as new",
