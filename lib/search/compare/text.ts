@@ -71,14 +71,16 @@ export function briefRows(outcome: Outcome): Row[] {
   const entries = entriesOf(outcome);
   const rowsOf = (state: State): Row[] => {
     const all = routesFirst(entries[state]);
-    const texts = all.slice(0, MAX_BRIEF_ROWS).map((entry) => {
-      const { name, title, what, route } = entry;
-      const others = state === "differs" ? symptomsOf(entry, outcome).length : 0;
-      if (others > 0) return `fields of ${others + 1} answers: ${what}, such as in ${route ?? name}`;
-      return title ?? (what ? `${name}: ${what}` : name);
+    // Without new bugs, the undecided ones are the reason for the verdict, and the screen has room for their details.
+    const isDetailed = state === "undecided" && entries.new.length === 0;
+    const rows = all.slice(0, MAX_BRIEF_ROWS).flatMap((entry, i): Row[] => {
+      const details: Row[] = [
+        ["", entry.evidence, "one line"],
+        ["", placeOf(entry), "whole"],
+      ];
+      return [[i === 0 ? state : "", briefText(entry, outcome), "one line"], ...(isDetailed ? details : [])];
     });
-    const more = all.length > MAX_BRIEF_ROWS ? [`and ${all.length - MAX_BRIEF_ROWS} more`] : [];
-    return [...texts, ...more].map((text, i) => [i === 0 ? state : "", text, "one line"]);
+    return all.length > MAX_BRIEF_ROWS ? [...rows, ["", `and ${all.length - MAX_BRIEF_ROWS} more`]] : rows;
   };
   const tally = (["in both", "fixed", "accepted", "unconfirmed", "open lead"] as const).flatMap((state) => {
     const { length } = entries[state];
@@ -95,6 +97,13 @@ export function briefRows(outcome: Outcome): Row[] {
     unmatchedRow(outcome),
     ["changed code", outcome.changed && changedCodeText(outcome.changed).summary],
   ];
+}
+
+function briefText(entry: Entry, outcome: Outcome): string {
+  const { state, name, title, what, route } = entry;
+  const others = state === "differs" ? symptomsOf(entry, outcome).length : 0;
+  if (others > 0) return `fields of ${others + 1} answers: ${what}, such as in ${route ?? name}`;
+  return title ?? (what ? `${name}: ${what}` : name);
 }
 
 /** Returns the next reason for an inconclusive verdict, such as the budget that it needs, if undecided entries hide it. */

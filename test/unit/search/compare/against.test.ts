@@ -92,6 +92,15 @@ test("a comparison with undecided entries still names the budget that its first 
   assert.deepEqual(shows(), [false, false]);
 });
 
+test("an inconclusive comparison says how often each build has shown an undecided bug, and where its page is", () => {
+  const evidence = "seen once, and in 0 of 1 run of the old build";
+  const open: Entry = { state: "undecided", name: "finding a", title: "A node exits", evidence, page: "exits.md" };
+  const textsWith = (...entries: Entry[]) => briefRows(outcomeWith(entries)).flatMap(([, text]) => text || []);
+  assert.deepEqual(textsWith(open), ["A node exits", evidence, "exits.md"]);
+  // New bugs need the room on the screen.
+  assert.deepEqual(textsWith(open, { state: "new", name: "finding b" }), ["A node exits"]);
+});
+
 test("the verdict of a build comparison counts the differences that are still unconfirmed", () => {
   const { verdict, why } = comparedVerdict(outcomeWith([{ state: "unconfirmed", name: "relation GET /a height" }]));
   assert.deepEqual([verdict, why], ["passed", "nothing new; 1 unconfirmed change"]);
