@@ -15,7 +15,7 @@ export const envCommand: CommandDetail = {
     ...PROJECT_OPTIONS,
     JSON_OPTION,
   ],
-  adviceFor: (name) => `\`nomos-run explain ${name.replace(/=.*/s, "")}\` describes one variable.`,
+  adviceFor: (word) => `\`nomos-run explain ${/^[A-Z][A-Z0-9_]+/.exec(word)?.[0] ?? "NAME"}\` describes one variable.`,
   examples: [
     ["env", "show the values in use, and variables that are set but have no effect"],
     ["env --all", "show what happened to each variable of the Rust framework"],

@@ -190,7 +190,13 @@ export const LINE_ROWS: readonly OddInput[] = [
     what: "an argument to the env command",
     line: "env extra",
     says: `error NR-CLI-ARGUMENT: \`nomos-run env\` doesn't take "extra"
-  \`nomos-run explain extra\` describes one variable.`,
+  \`nomos-run explain NAME\` describes one variable.`,
+  },
+  {
+    what: "a variable as an argument to the env command",
+    line: "env NOMOS_RUN_OUT=runs",
+    says: `error NR-CLI-ARGUMENT: \`nomos-run env\` doesn't take "NOMOS_RUN_OUT=runs"
+  \`nomos-run explain NOMOS_RUN_OUT\` describes one variable.`,
   },
   {
     what: "recheck without a run",
