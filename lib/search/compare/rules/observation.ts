@@ -6,12 +6,11 @@
  * 3. Then both sides repeat the scenario, or a smaller one with the same failure, until the counts are beyond chance.
  *    The first trials can prove a frequent bug without any repeat.
  * 4. Until then a bug is undecided. But a lead is only open unless it repeats, and a bug that the old build is
- *    presumed to have is old unless it repeats on the new build alone. That presumption holds for a known bug, for a
- *    rare bug of an old node among new ones, and for damage from a full disk that the old build suffers too.
+ *    presumed to have is old unless it repeats on the new build alone.
+ * 5. A bug that never repeats stays undecided, unless its one run points to the old build (`rare-bugs.ts`).
  */
 import { compatibility } from "../../../expectations/compatibility.ts";
 import { counted, names, wholeWords } from "../../../model/evidence/text.ts";
-import { faultHas } from "../../../workloads/faults/kinds.ts";
 import type { Side } from "../../runs/entries.ts";
 import type { Scenario, Table } from "../../runs/table.ts";
 import type { Failure } from "../../triage/failure.ts";
@@ -32,8 +31,9 @@ import { type Case, type Description, isSaved, type Question, type Round, type R
 import { ALONE } from "../scenarios.ts";
 import type { Seen } from "../seen.ts";
 import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
-import { answersAlike, buildLogging, stemIn, type Wording } from "../wording.ts";
+import { answersAlike, type Wording } from "../wording.ts";
 import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, runsToProve, USUAL_PROOF_RUNS } from "./chance.ts";
+import { isOfOldNode, isOldDiskDamage } from "./rare-bugs.ts";
 
 /** The evidence for deciding whether an observation is new, besides the runs of the scenarios that showed it. */
 export interface Background {
@@ -104,17 +104,6 @@ function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial)
   return (
     failure?.expectation === compatibility.kind && control.failures.some((own) => shownIn(first).has(findingOf(own)))
   );
-}
-
-/**
- * Returns true if both builds have broken a rule on the same node in a scenario that fills a disk. Which rule such a
- * node breaks depends on which of its writes fails, so one bug has another name in each run.
- */
-function breaksOnFullDisk({ failure }: Observation, first: Trial, control: Trial): boolean {
-  const node = failure?.trace?.node;
-  if (node === undefined || !first.run?.coverage.faults.some((kind) => faultHas(kind, "fillsDisk"))) return false;
-  const isBrokenRule = (one: Failure) => roleOf(one) === "proof" && one.trace?.node === node;
-  return failure !== undefined && isBrokenRule(failure) && control.failures.some(isBrokenRule);
 }
 
 export class ObservationQuestion implements Question {
@@ -336,33 +325,22 @@ export class ObservationQuestion implements Question {
     if (observation.lead) return isUneven(one) && isPromising(one);
     // Even a bug that is presumed to be old counts if only the new build repeats it. The presumption can be wrong,
     // because a fix may not change the version number, and a saved scenario has its own settings.
-    if (this.#isPresumedOld(one)) return isUneven(one);
+    if (seen.isPresumedOld(observation)) return isUneven(one);
     const isRare = one.hits === 0 && one.repeats >= MISSED_REPEATS;
-    return !isRare || !seen.has("old", observation);
+    return !isRare || !(seen.has("old", observation) || this.#pointsToOld(one));
   }
 
-  #isPresumedOld({ scenario, first, repeats }: CountedCase): boolean {
-    const { observation } = this;
-    const { seen, table } = this.#background;
-    if (seen.isPresumedOld(observation)) return true;
-    // The new build may provoke an old node's failure, so a repeat must have had the chance to show that.
-    if (this.#isOfOldNode && repeats > 0) return true;
-    return table.resultsOf(scenario, "old").some((control) => breaksOnFullDisk(observation, first, control));
+  /** Returns true if the only run that has shown the observation points to a bug of the old build. */
+  #pointsToOld({ scenario, first, hits }: CountedCase): boolean {
+    const { failure } = this.observation;
+    if (!failure || !this.mayFail || hits > 0 || this.#scenarios > 1) return false;
+    const controls = this.#background.table.resultsOf(scenario, "old");
+    return this.#isOfOldNode({ scenario, first }) || controls.some((one) => isOldDiskDamage(failure, first, one));
   }
 
-  /**
-   * True if the observation is a crash or a broken rule of an old node, in a single trial with both builds. A delay or
-   * a split doesn't count, because it doesn't show which node is at fault.
-   */
-  get #isOfOldNode(): boolean {
-    const { observation } = this;
-    const { failure } = observation;
-    const [only] = this.#cases;
-    if (this.side !== "mixed" || this.#scenarios > 1 || only?.scenario.trial === undefined) return false;
-    if (failure?.trace?.node === undefined || roleOf(failure) === "symptom") return false;
-    const stem = stemIn(observation);
-    const isLoggedByOld = stem === undefined || buildLogging(only.first, stem) === "old";
-    return failure.expectation !== compatibility.kind && isLoggedByOld && this.isUnseenOnNew;
+  #isOfOldNode({ scenario, first }: Pick<Case, "scenario" | "first">): boolean {
+    // In an upgrade, which has no trial number, the same node runs both builds.
+    return scenario.trial !== undefined && this.isUnseenOnNew && isOfOldNode(this.observation, first);
   }
 
   /** Returns the runs of the strongest case that more runs can help. A case that decides the verdict goes first. */
@@ -412,6 +390,9 @@ export class ObservationQuestion implements Question {
     const isDecisive = this.#isDecisive(one);
     const isOtherBlind = controls === 0 && tries.other >= (isDecisive ? MAX_BLIND : 1);
     const isOwnBlind = repeats === 0 && tries.own >= MAX_BLIND;
+    // Only repeats can clear the new build here, so they all start at once.
+    if (isDecisive && this.#pointsToOld(one) && tries.own - repeats < MAX_BLIND)
+      return { own: tries.own + MISSED_REPEATS - repeats, other: 0 };
     if (isOtherBlind || isOwnBlind) return undefined;
     if (observation.value !== "" && !isFault(observation) && !mayStillDiffer(one)) return undefined;
     // Start with one run of the other build, which usually shows whether it has the observation too.
@@ -426,7 +407,7 @@ export class ObservationQuestion implements Question {
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent))) return { own: tries.own + 1, other: 0 };
     // A bug that is only presumed to be old still gets a few repeats, which may disprove that.
     if (!isDecisive && !isPromising(one)) {
-      const isUntested = this.#isPresumedOld(one) && tries.own < MISSED_REPEATS;
+      const isUntested = this.#background.seen.isPresumedOld(observation) && tries.own < MISSED_REPEATS;
       return isUntested ? { own: MISSED_REPEATS, other: 0 } : undefined;
     }
     const runs = LOOKS.find((count) => count > fewest);
@@ -451,8 +432,7 @@ export class ObservationQuestion implements Question {
     const { table, smaller } = this.#background;
     const [original] = this.#cases;
     if (side === "old" || !observation.failure || hasManyCauses(observation) || !original) return undefined;
-    // Only a repeat of the whole trial can clear the new build of an old node's failure.
-    if (this.#isOfOldNode && chosen.repeats === 0) return undefined;
+    if (this.#pointsToOld(chosen)) return undefined;
     // A small scenario that was made for another failure may already have shown this failure too.
     const small = this.#cases.find(({ scenario }) => scenario.isShort);
     if (!small) {
@@ -503,7 +483,7 @@ export class ObservationQuestion implements Question {
       const words = this.panicInOtherWords;
       const reworded = words && `the other build panics at the same place with "${words}"`;
       const ofOldNode =
-        evidence && this.#isOfOldNode ? `only a node of the old build has shown it, ${evidence}` : undefined;
+        best && this.#isOfOldNode(best) ? `only a node of the old build has shown it, ${evidence}` : undefined;
       const doubt =
         ofOldNode ??
         evidence ??

@@ -237,69 +237,72 @@ test(
   },
 );
 
-/** Returns a run in which one node has a failure. Of two builds, only `validator-0` runs the new one. */
-function failingAt(node: string, bug: string, { role = "proof" as Role, faults = [] as string[] } = {}): Trial {
-  const { run, ...trial } = runWith([bug], { faults }, "ledger", role);
+/** Returns a run in which one node has these failures. Of two builds, only `validator-0` runs the new one. */
+function failingAt(node: string, bugs: readonly string[], role: Role, expectation = "chain-rules", coverage = {}) {
+  const { run, ...trial } = runWith(bugs, coverage, expectation, role);
   const failures = trial.failures.map((one) => ({ ...one, trace: { node } }));
-  return {
-    ...trial,
-    failures,
-    run: { ...run, observed: { facts: [], newNodes: ["validator-0"] } },
-  } as unknown as Trial;
+  const observed = { facts: [], newNodes: ["validator-0"] };
+  return { ...trial, failures, run: { ...run, observed } } as unknown as Trial;
 }
 
-test("a rare bug of an old node in a mixed network is presumed old once a repeat lacks it", () => {
-  const afterControl = (first: () => Trial) => {
-    const asked = asking(first, { side: "mixed", isTrial: true });
-    asked.run(1, "old", clean);
-    asked.run(1, "new", clean);
-    return asked;
-  };
-  const ofOldNode = () => failingAt("validator-1", "bug");
-  const rare = afterControl(ofOldNode);
-  assert.equal(rare.question.state, "undecided", "the new build may provoke it every time");
-  rare.run(1, "mixed", clean);
+test("a rare crash of an old node in a mixed network is presumed old once three repeats lack it", () => {
+  const ask = (first: () => Trial) => asking(first, { side: "mixed", isTrial: true });
+  const ofOldNode = () => failingAt("validator-1", ["exit"], "crash");
+  const early = ask(ofOldNode);
+  for (const side of ["old", "new", "mixed", "mixed"] as const) early.run(1, side, clean);
+  assert.equal(early.question.state, "undecided", "the new build may often provoke it");
+
+  const rare = ask(ofOldNode);
+  assert.equal(rare.decide(clean), 5, "each build alone, and three repeats");
   assert.equal(rare.question.state, "in both");
   assert.match(rare.question.describe().evidence ?? "", /^presumed: only a node of the old build has shown it/);
-  rare.decide((side) => (side === "mixed" ? ofOldNode() : clean()));
-  assert.equal(rare.question.state, "new", "one miss proves nothing");
+  rare.see(2);
+  assert.equal(rare.question.state, "undecided", "a second scenario has shown it");
 
-  const twice = afterControl(ofOldNode);
-  twice.run(1, "mixed", clean);
-  twice.see(2);
-  assert.equal(twice.question.state, "undecided", "a second scenario has shown it");
+  const provoked = ask(ofOldNode);
+  let repeats = 0;
+  provoked.decide((side) => (side === "mixed" && ++repeats > 2 ? ofOldNode() : clean()));
+  assert.equal(provoked.question.state, "new");
 
-  for (const first of [
-    () => failingAt("validator-0", "bug"),
-    () => failingAt("validator-1", "late", { role: "symptom" }),
-  ]) {
-    const { question, run } = afterControl(first);
-    run(1, "mixed", clean, 3);
-    assert.equal(question.state, "undecided", "the new build may be at fault");
+  // A broken rule can name the node that has shown a bad block, and a delay can name the victim.
+  for (const [node, role] of [
+    ["validator-0", "crash"],
+    ["validator-1", "proof"],
+    ["validator-1", "symptom"],
+  ] as const) {
+    const { question, decide } = ask(() => failingAt(node, ["bug"], role));
+    decide(clean);
+    assert.equal(question.state, "undecided", `${role} of ${node}`);
   }
 });
 
-test("a broken rule after a full disk is presumed old if the old build breaks another one on that node", () => {
-  const faults = ["disk-full"];
-  const mine = () => failingAt("validator-1", "tip without blocks", { faults });
-  const afterControl = (first: () => Trial, control: () => Trial) => {
-    const asked = asking(first);
-    asked.run(1, "old", control);
-    return asked;
-  };
-  const theirs = () => failingAt("validator-1", "height fell", { faults });
-  const { question, decide } = afterControl(mine, theirs);
-  assert.equal(question.state, "in both");
-  decide((side) => (side === "new" ? mine() : theirs()));
-  assert.equal(question.state, "new", "only the new build repeats it");
+test("damage from a full disk is presumed old if it doesn't repeat, and the old build has other damage", () => {
+  const full = { faults: ["disk-full"] };
+  const damaged = (bugs: readonly string[], coverage: object = full, node = "validator-1") =>
+    failingAt(node, bugs, "proof", "chain-rules", coverage);
+  const mine = () => damaged(["tip without blocks"]);
+  const theirs = () => damaged(["height fell"]);
+  const theirsCut = () => damaged(["height fell"], { ...full, isCut: true });
+  const stateAfter = (first: () => Trial, repeat: () => Trial, control: () => Trial) =>
+    decided((side) => (side === "new" ? repeat() : control()), first).state;
 
-  for (const [first, control] of [
-    [mine, clean],
-    [mine, () => failingAt("validator-2", "height fell", { faults })],
-    [() => failingAt("validator-1", "exit", { faults, role: "crash" }), theirs],
-    [() => failingAt("validator-1", "tip without blocks", { faults: ["kill"] }), theirs],
+  assert.equal(stateAfter(mine, clean, theirs), "in both");
+  assert.equal(stateAfter(mine, clean, theirsCut), "in both");
+  assert.equal(stateAfter(mine, mine, theirs), "new");
+  assert.equal(stateAfter(mine, mine, theirsCut), "undecided", "the old build never had the chance to show it");
+
+  for (const [why, first, control] of [
+    ["the old build has no damage", mine, clean],
+    ["another node is damaged", mine, () => damaged(["height fell"], full, "validator-2")],
+    ["the first run had the old damage too", () => damaged(["tip without blocks", "height fell"]), theirs],
+    [
+      "a crash is no damage of the chain",
+      () => failingAt("validator-1", ["exit"], "crash", "log-errors", full),
+      theirs,
+    ],
+    ["no disk was full", () => damaged(["tip without blocks"], { faults: ["kill"] }), theirs],
   ] as const)
-    assert.equal(afterControl(first, control).question.state, "undecided");
+    assert.equal(stateAfter(first, clean, control), "undecided", why);
 });
 
 test(
