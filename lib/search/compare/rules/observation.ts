@@ -7,7 +7,7 @@
  *    The first trials can prove a frequent bug without any repeat.
  * 4. Until then a bug is undecided. But a lead is only open unless it repeats, and a bug that the old build is
  *    presumed to have is old unless it repeats on the new build alone.
- * 5. A bug that never repeats stays undecided, unless its one run points to the old build (`rare-bugs.ts`).
+ * 5. A bug that never repeats stays undecided, unless a node of the old build had it (`old-bugs.ts`).
  */
 import { compatibility } from "../../../expectations/compatibility.ts";
 import { counted, names, wholeWords } from "../../../model/evidence/text.ts";
@@ -33,7 +33,7 @@ import type { Seen } from "../seen.ts";
 import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
 import { answersAlike, type Wording } from "../wording.ts";
 import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, runsToProve, USUAL_PROOF_RUNS } from "./chance.ts";
-import { isOfOldNode, isOldDiskDamage } from "./rare-bugs.ts";
+import { isOfOldNode, losesWritesAlike } from "./old-bugs.ts";
 
 /** The evidence for deciding whether an observation is new, besides the runs of the scenarios that showed it. */
 export interface Background {
@@ -249,6 +249,7 @@ export class ObservationQuestion implements Question {
       // the same line.
       const showsAlike = (trial: Trial) =>
         breaksNodeAlike(observation, first, trial) ||
+        losesWritesAlike(observation, first, trial) ||
         trial.failures.some((one) => observationKey(side, findingOf(one)) === observationKey(side, observation)) ||
         trial.failures.some((one) => seen.wording.isAlikeButForWords(one, observation.failure)) ||
         answersAlike(trial, otherSide, observation) ||
@@ -327,20 +328,14 @@ export class ObservationQuestion implements Question {
     // because a fix may not change the version number, and a saved scenario has its own settings.
     if (seen.isPresumedOld(observation)) return isUneven(one);
     const isRare = one.hits === 0 && one.repeats >= MISSED_REPEATS;
-    return !isRare || !(seen.has("old", observation) || this.#pointsToOld(one));
+    return !isRare || !(seen.has("old", observation) || this.#isOfOldNode(one));
   }
 
-  /** Returns true if the only run that has shown the observation points to a bug of the old build. */
-  #pointsToOld({ scenario, first, hits }: CountedCase): boolean {
-    const { failure } = this.observation;
-    if (!failure || !this.mayFail || hits > 0 || this.#scenarios > 1) return false;
-    const controls = this.#background.table.resultsOf(scenario, "old");
-    return this.#isOfOldNode({ scenario, first }) || controls.some((one) => isOldDiskDamage(failure, first, one));
-  }
-
-  #isOfOldNode({ scenario, first }: Pick<Case, "scenario" | "first">): boolean {
+  /** Returns true if only one run has shown the observation, and only on a node of the old build. */
+  #isOfOldNode({ scenario, first, hits }: CountedCase): boolean {
     // In an upgrade, which has no trial number, the same node runs both builds.
-    return scenario.trial !== undefined && this.isUnseenOnNew && isOfOldNode(this.observation, first);
+    if (hits > 0 || this.#scenarios > 1 || scenario.trial === undefined) return false;
+    return this.isUnseenOnNew && isOfOldNode(this.observation, first);
   }
 
   /** Returns the runs of the strongest case that more runs can help. A case that decides the verdict goes first. */
@@ -391,7 +386,7 @@ export class ObservationQuestion implements Question {
     const isOtherBlind = controls === 0 && tries.other >= (isDecisive ? MAX_BLIND : 1);
     const isOwnBlind = repeats === 0 && tries.own >= MAX_BLIND;
     // Only repeats can clear the new build here, so they all start at once.
-    if (isDecisive && this.#pointsToOld(one) && tries.own - repeats < MAX_BLIND)
+    if (isDecisive && this.#isOfOldNode(one) && tries.own - repeats < MAX_BLIND)
       return { own: tries.own + MISSED_REPEATS - repeats, other: 0 };
     if (isOtherBlind || isOwnBlind) return undefined;
     if (observation.value !== "" && !isFault(observation) && !mayStillDiffer(one)) return undefined;
@@ -432,7 +427,7 @@ export class ObservationQuestion implements Question {
     const { table, smaller } = this.#background;
     const [original] = this.#cases;
     if (side === "old" || !observation.failure || hasManyCauses(observation) || !original) return undefined;
-    if (this.#pointsToOld(chosen)) return undefined;
+    if (this.#isOfOldNode(chosen)) return undefined;
     // A small scenario that was made for another failure may already have shown this failure too.
     const small = this.#cases.find(({ scenario }) => scenario.isShort);
     if (!small) {

@@ -13,6 +13,7 @@ import { ObservationQuestion, observationKey } from "../../../../lib/search/comp
 import { Seen } from "../../../../lib/search/compare/seen.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario, Table } from "../../../../lib/search/runs/table.ts";
+import type { Failure } from "../../../../lib/search/triage/failure.ts";
 import type { Role } from "../../../../lib/search/triage/identity.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
 import { hasManyCauses, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
@@ -237,9 +238,9 @@ test(
   },
 );
 
-/** Returns a run in which one node has these failures. Of two builds, only `validator-0` runs the new one. */
-function failingAt(node: string, bugs: readonly string[], role: Role, expectation = "chain-rules", coverage = {}) {
-  const { run, ...trial } = runWith(bugs, coverage, expectation, role);
+/** Returns a run in which one node has a failure. Of two builds, only `validator-0` runs the new one. */
+function failingAt(node: string, role: Role): Trial {
+  const { run, ...trial } = runWith(["bug"], {}, "ledger", role);
   const failures = trial.failures.map((one) => ({ ...one, trace: { node } }));
   const observed = { facts: [], newNodes: ["validator-0"] };
   return { ...trial, failures, run: { ...run, observed } } as unknown as Trial;
@@ -247,7 +248,7 @@ function failingAt(node: string, bugs: readonly string[], role: Role, expectatio
 
 test("a rare crash of an old node in a mixed network is presumed old once three repeats lack it", () => {
   const ask = (first: () => Trial) => asking(first, { side: "mixed", isTrial: true });
-  const ofOldNode = () => failingAt("validator-1", ["exit"], "crash");
+  const ofOldNode = () => failingAt("validator-1", "crash");
   const early = ask(ofOldNode);
   for (const side of ["old", "new", "mixed", "mixed"] as const) early.run(1, side, clean);
   assert.equal(early.question.state, "undecided", "the new build may often provoke it");
@@ -270,39 +271,38 @@ test("a rare crash of an old node in a mixed network is presumed old once three 
     ["validator-1", "proof"],
     ["validator-1", "symptom"],
   ] as const) {
-    const { question, decide } = ask(() => failingAt(node, ["bug"], role));
+    const { question, decide } = ask(() => failingAt(node, role));
     decide(clean);
     assert.equal(question.state, "undecided", `${role} of ${node}`);
   }
 });
 
-test("damage from a full disk is presumed old if it doesn't repeat, and the old build has other damage", () => {
-  const full = { faults: ["disk-full"] };
-  const damaged = (bugs: readonly string[], coverage: object = full, node = "validator-1") =>
-    failingAt(node, bugs, "proof", "chain-rules", coverage);
-  const mine = () => damaged(["tip without blocks"]);
-  const theirs = () => damaged(["height fell"]);
-  const theirsCut = () => damaged(["height fell"], { ...full, isCut: true });
-  const stateAfter = (first: () => Trial, repeat: () => Trial, control: () => Trial) =>
-    decided((side) => (side === "new" ? repeat() : control()), first).state;
+test("blocks that a full disk has lost are one bug, whether the node still reports them or has restarted", () => {
+  const losing =
+    (failure: Partial<Failure>, { node = "validator-1", fault = "disk-full", isCut = false } = {}) =>
+    () => ({
+      ...runWith(["any"], { faults: [fault], isCut }),
+      failures: [{ expectation: "chain-rules", finding: "", summary: "", trace: { node }, ...failure }],
+    });
+  const contradicts = (way: string): Partial<Failure> => ({
+    expectation: "no-contradiction",
+    finding: "contradictions",
+    identity: { kind: "rule", variant: { by: "way", way, isOneRule: false } },
+  });
+  const falls = { finding: "height-fell-over-restart" };
+  const stateAfter = (mine: () => Trial, theirs: () => Trial) =>
+    decided((side) => (side === "new" ? mine() : theirs()), mine).state;
 
-  assert.equal(stateAfter(mine, clean, theirs), "in both");
-  assert.equal(stateAfter(mine, clean, theirsCut), "in both");
-  assert.equal(stateAfter(mine, mine, theirs), "new");
-  assert.equal(stateAfter(mine, mine, theirsCut), "undecided", "the old build never had the chance to show it");
-
-  for (const [why, first, control] of [
-    ["the old build has no damage", mine, clean],
-    ["another node is damaged", mine, () => damaged(["height fell"], full, "validator-2")],
-    ["the first run had the old damage too", () => damaged(["tip without blocks", "height fell"]), theirs],
-    [
-      "a crash is no damage of the chain",
-      () => failingAt("validator-1", ["exit"], "crash", "log-errors", full),
-      theirs,
-    ],
-    ["no disk was full", () => damaged(["tip without blocks"], { faults: ["kill"] }), theirs],
+  assert.equal(stateAfter(losing(contradicts("block")), losing(falls)), "in both");
+  assert.equal(stateAfter(losing(falls), losing(contradicts("block"), { isCut: true })), "in both");
+  for (const [why, mine, theirs] of [
+    ["the old build loses nothing", losing(falls), clean],
+    ["another node loses blocks", losing(contradicts("block")), losing(falls, { node: "validator-2" })],
+    ["a wrong slot is no loss", losing(contradicts("slot")), losing(falls)],
+    ["another rule is broken", losing({ finding: "moved-to-worse-chain" }), losing(falls)],
+    ["no disk was full", losing(contradicts("block"), { fault: "kill" }), losing(falls, { fault: "kill" })],
   ] as const)
-    assert.equal(stateAfter(first, clean, control), "undecided", why);
+    assert.equal(stateAfter(mine, theirs), "new", why);
 });
 
 test(
