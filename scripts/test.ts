@@ -149,10 +149,8 @@ async function staticChecks(): Promise<void> {
 
 /** The time limit of each process. It allows for pausing and repeating runs that were starved of CPU. */
 const LIMIT_MS = values.thorough ? 3_600_000 : 900_000;
-/**
- * A longer time limit for low-priority processes, which may get only a tenth of a processor while other tests are busy.
- */
-const LOW_PRIORITY_LIMIT_MS = 2 * LIMIT_MS;
+/** A low-priority process hardly advances while the tests of processes are busy, which can last half an hour. */
+const LOW_PRIORITY_LIMIT_MS = 4 * LIMIT_MS;
 
 async function runPhases(phases: readonly Phase[]): Promise<void> {
   for (const lanes of phases) await Promise.all(lanes.map(runLane));
