@@ -100,7 +100,16 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     return causesOf(own, warningsOf).map((cause) => withEvidence(cause, own));
   });
   const idOf = (one: Failure) => `${checkOf(one)} ${bugOf(one)} ${panicOf(one)?.rest} ${one.trace?.known}`;
-  return [...new Map(all.map((one) => [idOf(one), one])).values()];
+  return [...Map.groupBy(all, idOf).values()].flatMap(merged);
+}
+
+/** Lets the last of several failures with one cause stand for all, and notes the nodes of the others. */
+function merged(alike: readonly Failure[]): Failure | [] {
+  const last = alike.at(-1);
+  if (!last?.trace) return last ?? [];
+  const nodes = new Set(alike.flatMap(({ trace }) => trace?.node ?? []));
+  const otherNodes = [...nodes].filter((node) => node !== last.trace?.node);
+  return otherNodes.length === 0 ? last : { ...last, trace: { ...last.trace, otherNodes } };
 }
 
 function ofWorkload(failure: Failure, { events }: Remains): Failure {

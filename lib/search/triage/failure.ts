@@ -49,6 +49,8 @@ export interface Trace {
   /** The node at fault, and when its trouble began. */
   readonly node?: string | undefined;
   readonly atMs?: number | undefined;
+  /** The further nodes that have failed in the same way. */
+  readonly otherNodes?: readonly string[];
   /** The unusual warnings that the node logged in the run, without numbers and ids. */
   readonly signs?: readonly string[];
   /** The panic that crashed the node before or while it handled the failed request. */

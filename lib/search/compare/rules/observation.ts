@@ -249,7 +249,7 @@ export class ObservationQuestion implements Question {
       // the same line.
       const showsAlike = (trial: Trial) =>
         breaksNodeAlike(observation, first, trial) ||
-        losesWritesAlike(observation, first, trial) ||
+        losesWritesAlike(observation, trial) ||
         trial.failures.some((one) => observationKey(side, findingOf(one)) === observationKey(side, observation)) ||
         trial.failures.some((one) => seen.wording.isAlikeButForWords(one, observation.failure)) ||
         answersAlike(trial, otherSide, observation) ||
@@ -449,9 +449,10 @@ export class ObservationQuestion implements Question {
   /** True if a mixed network has shown something that neither its new nodes nor the new build alone have shown. */
   get isUnseenOnNew(): boolean {
     const hitsNewNode = ({ failures, run }: Trial) =>
-      failures.some(
-        (one) => nameOf(findingOf(one)) === this.name && run?.observed?.newNodes.includes(one.trace?.node ?? ""),
-      );
+      failures
+        .filter((one) => nameOf(findingOf(one)) === this.name)
+        .flatMap(({ trace }) => [trace?.node ?? "", ...(trace?.otherNodes ?? [])])
+        .some((node) => run?.observed?.newNodes.includes(node));
     if (this.side !== "mixed" || this.#background.seen.has("new", this.observation)) return false;
     return !this.#cases.some(({ first }) => hitsNewNode(first));
   }

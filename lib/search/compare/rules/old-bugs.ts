@@ -4,27 +4,34 @@
  */
 import { chainRules } from "../../../expectations/chain-rules.ts";
 import { noContradiction } from "../../../expectations/no-contradiction.ts";
-import { faultHas } from "../../../workloads/faults/kinds.ts";
+import { isExpectationThat } from "../../../model/traits.ts";
 import type { Failure } from "../../triage/failure.ts";
 import { roleOf, variantOf } from "../../triage/identity.ts";
 import type { Observation } from "../../triage/observations.ts";
+import { isSymptomOf } from "../../triage/symptoms.ts";
 import type { Trial } from "../../trial.ts";
 import { buildLogging, stemIn } from "../wording.ts";
 
 /**
- * Returns true if a failure in a network with both builds is an old node's own error, or belongs to an old node that
- * has crashed or lost a service. Any other failure can name a node that has only shown another node's bad block.
+ * Returns true if a failure in a network with both builds is an old node's own error, its crash, the end of one of its
+ * services, or a symptom of those. Any other failure can name a node that has only shown another node's bad block.
  */
 export function isOfOldNode(observation: Observation, trial: Trial): boolean {
-  const node = observation.failure?.trace?.node;
-  if (node === undefined || trial.run?.observed?.newNodes.includes(node) !== false) return false;
+  const { failure } = observation;
+  const node = failure?.trace?.node;
+  if (!failure || node === undefined || trial.run?.observed?.newNodes.includes(node) !== false) return false;
   const stem = stemIn(observation);
   if (stem !== undefined) return buildLogging(trial, stem) === "old";
-  return trial.failures.some((one) => one.trace?.node === node && (roleOf(one) === "crash" || one.trace.endsService));
+  // No crash explains a disagreement about a final block.
+  if (isExpectationThat("forbidsForks")({ kind: failure.expectation })) return false;
+  const isEnd = (one: Failure) =>
+    one.trace?.node === node && (roleOf(one) === "crash" || one.trace.endsService === true);
+  return isEnd(failure) || trial.failures.some((one) => isEnd(one) && isSymptomOf(failure, one));
 }
 
-/** Returns true if a node reports a block that it hasn't stored, or lacks such a block after a restart. */
+/** Returns true if a node whose disk was full reports a block that it hasn't stored, or lacks it after a restart. */
 function showsUnstoredBlocks(failure: Failure): boolean {
+  if (!failure.trace?.story?.isAfterFullDisk) return false;
   const variant = variantOf(failure);
   if (failure.expectation === noContradiction.kind) return variant?.by === "way" && variant.way === "block";
   return (
@@ -37,9 +44,8 @@ function showsUnstoredBlocks(failure: Failure): boolean {
  * Returns true if the same node has lost blocks in both runs of a scenario that fills a disk. Chance decides whether a
  * run sees the loss before or after the node's restart, so one bug fails either of two checks.
  */
-export function losesWritesAlike({ failure }: Observation, first: Trial, control: Trial): boolean {
+export function losesWritesAlike({ failure }: Observation, control: Trial): boolean {
   const node = failure?.trace?.node;
   if (!failure || node === undefined || !showsUnstoredBlocks(failure)) return false;
-  if (!first.run?.coverage.faults.some((kind) => faultHas(kind, "fillsDisk"))) return false;
   return control.failures.some((one) => one.trace?.node === node && showsUnstoredBlocks(one));
 }

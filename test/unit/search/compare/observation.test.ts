@@ -13,7 +13,7 @@ import { ObservationQuestion, observationKey } from "../../../../lib/search/comp
 import { Seen } from "../../../../lib/search/compare/seen.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario, Table } from "../../../../lib/search/runs/table.ts";
-import type { Failure } from "../../../../lib/search/triage/failure.ts";
+import type { Failure, Trace } from "../../../../lib/search/triage/failure.ts";
 import type { Role } from "../../../../lib/search/triage/identity.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
 import { hasManyCauses, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
@@ -239,9 +239,9 @@ test(
 );
 
 /** Returns a run in which one node has a failure. Of two builds, only `validator-0` runs the new one. */
-function failingAt(node: string, role: Role): Trial {
+function failingAt(node: string, role: Role, more: Trace = {}): Trial {
   const { run, ...trial } = runWith(["bug"], {}, "ledger", role);
-  const failures = trial.failures.map((one) => ({ ...one, trace: { node } }));
+  const failures = trial.failures.map((one) => ({ ...one, trace: { node, atMs: 10_000, ...more } }));
   const observed = { facts: [], newNodes: ["validator-0"] };
   return { ...trial, failures, run: { ...run, observed } } as unknown as Trial;
 }
@@ -277,13 +277,38 @@ test("a rare crash of an old node in a mixed network is presumed old once three 
   }
 });
 
+test("an old node's crash excuses neither an unrelated failure of that node, nor the same crash of a new node", () => {
+  const stateOf = (first: () => Trial) => {
+    const { question, decide } = asking(first, { side: "mixed", isTrial: true });
+    decide(clean);
+    return question.state;
+  };
+  const crashingAt = (atMs: number) => () => {
+    const trial = failingAt("validator-1", "proof");
+    const crash = {
+      ...runWith(["other"], {}, "log-errors", "crash").failures[0],
+      trace: { node: "validator-1", atMs },
+    };
+    return { ...trial, failures: [...trial.failures, crash] } as Trial;
+  };
+  assert.equal(stateOf(crashingAt(11_000)), "in both");
+  assert.equal(stateOf(crashingAt(200_000)), "undecided");
+  assert.equal(
+    stateOf(() => failingAt("validator-1", "crash", { otherNodes: ["validator-0"] })),
+    "undecided",
+  );
+});
+
 test("blocks that a full disk has lost are one bug, whether the node still reports them or has restarted", () => {
   const losing =
-    (failure: Partial<Failure>, { node = "validator-1", fault = "disk-full", isCut = false } = {}) =>
-    () => ({
-      ...runWith(["any"], { faults: [fault], isCut }),
-      failures: [{ expectation: "chain-rules", finding: "", summary: "", trace: { node }, ...failure }],
-    });
+    (failure: Partial<Failure>, { node = "validator-1", isAfterFullDisk = true, isCut = false } = {}) =>
+    () => {
+      const trace = { node, story: { triggers: [], timeline: [], isAfterRestart: true, isAfterFullDisk } };
+      return {
+        ...runWith(["any"], { faults: ["kill", "disk-full"], isCut }),
+        failures: [{ expectation: "chain-rules", finding: "", summary: "", trace, ...failure }],
+      };
+    };
   const contradicts = (way: string): Partial<Failure> => ({
     expectation: "no-contradiction",
     finding: "contradictions",
@@ -300,7 +325,8 @@ test("blocks that a full disk has lost are one bug, whether the node still repor
     ["another node loses blocks", losing(contradicts("block")), losing(falls, { node: "validator-2" })],
     ["a wrong slot is no loss", losing(contradicts("slot")), losing(falls)],
     ["another rule is broken", losing({ finding: "moved-to-worse-chain" }), losing(falls)],
-    ["no disk was full", losing(contradicts("block"), { fault: "kill" }), losing(falls, { fault: "kill" })],
+    ["the new node's disk wasn't full yet", losing(falls, { isAfterFullDisk: false }), losing(contradicts("block"))],
+    ["the old node's disk wasn't full yet", losing(falls), losing(contradicts("block"), { isAfterFullDisk: false })],
   ] as const)
     assert.equal(stateAfter(mine, theirs), "new", why);
 });

@@ -135,6 +135,22 @@ test("a node's silent exit isn't a second bug if another node panics at the same
   );
 });
 
+test("two nodes that exit in the same way have one failure, which names both", () => {
+  const exit = { start: 1, expected: false, why: "exit code 1", code: 1, signal: null };
+  const { events } = new Recording(plan)
+    .boot()
+    .at(50_000, "node.ended", { node, ...exit })
+    .at(51_000, "node.ended", { node: "validator-2", ...exit });
+  const expectations = [judged("no-unexpected-exit")];
+  const history = foldHistory({ plan, events: [], occupancy: () => 0.9 });
+  const failures = failuresOf({ verdict: "failed", expectations }, { plan, events });
+  const found = traced(failures, { plan, events, expectations, history, complaints: [], usualErrors: [] });
+  assert.deepEqual(
+    found.map(({ trace }) => [trace?.node, trace?.otherNodes]),
+    [["validator-2", [node]]],
+  );
+});
+
 test("invalid transactions with different flaws are different findings", () => {
   const violations = ["a", "b"].map((flaw) => ({ kind: "wrong-included", text: "", fields: { flaw } }));
   const report = { verdict: "failed", expectations: [judged("operations", { violations })] } as const;
