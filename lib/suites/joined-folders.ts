@@ -1,4 +1,4 @@
-/** Decides which of the runs, shards and searches in some folders `summary` counts, and names all others. */
+/** Selects the runs, shards and searches that the command `summary` counts, and lists those that it leaves out. */
 
 import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";

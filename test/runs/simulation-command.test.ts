@@ -102,7 +102,7 @@ export default scenario("many").topologyWith((t) => t.validators(2)).wallets(1_0
   assert.match(stdout, /wallets: 10000 of 1000000 made/);
   const folder = latestRun(cwd);
   assert.equal(readReport(folder).verdict, "interrupted");
-  // The signal worked long before all wallets were made: only the teardown follows preflight.
+  // The run stopped while it was still making wallets, so it went from preflight straight to the teardown.
   const stages = readEvents(folder).flatMap((event) => (event.type === "stage.started" ? [event.stage] : []));
   assert.deepEqual(stages, ["preflight", "tear down"]);
 });

@@ -149,7 +149,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
     const conditions = this.#ofNodes(all);
     if (conditions.length < all.length && !this.gated) {
       const hint =
-        "Use --backend local on Linux, and declare the fault with allowFaults or in the needs of your workload.";
+        "Use --backend local on Linux, and declare the fault with allowFaults() or in your workload's field `needs`.";
       throw new CodedError("NR-SERVICE-USE", "this network has no relay between its services and nodes", { hint });
     }
     if (this.isRelayed || this.gated) await this.#relay({ links: all }, signal);

@@ -76,8 +76,8 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   /**
    * Restarts nodes with the same files and addresses. A node gets SIGTERM and 5 s to stop, or SIGINT and 30 s if it is a
    * `logos` node, and is then killed.
-   * @param options for random restarts, which chained calls can set as well. With `at`, `every` or `targets`, adds a
-   *   restart at those times instead
+   * @param options the settings of random restarts, which chained calls can set as well. To schedule a restart instead,
+   *   give its time and nodes as for any other fault
    * @example .restart({ at: "20s", targets: "validator-1" })
    */
   restart(

@@ -53,7 +53,7 @@ const SUSPECT_CHANCE = 0.05;
 export interface MetricChange {
   readonly name: string;
   readonly pairs: number;
-  /** The means of both sides, with their unit. */
+  /** The metric's average on the old and on the new build, each with its unit. */
   readonly before: string;
   readonly after: string;
   /** The mean change within a pair, and its standard deviation between pairs. 0.1 is a tenth more. */

@@ -33,7 +33,7 @@ function nextBuild(t: TestContext): { folder: string; path: string } {
   return { folder, path };
 }
 
-test("verify-build shows what a verified build would change", (t) => {
+test("verify-build lists how a verified executable differs from the running one", (t) => {
   const { folder, path } = nextBuild(t);
   const verified = `nomos-run-9.9.9: SHA-256 ${sha256(path)}, which matches`;
   const changes = `build: .* -> 9\\.9\\.9 \\(abc\\)

@@ -152,7 +152,7 @@ test("nice", () => {
 
 const MARKS = JSON.stringify(new URL("../../support/marks.ts", import.meta.url).href);
 
-test("the test runner can run only the main paths, and fails a file that has none", { timeout: 60_000 }, async (t) => {
+test("onlyMainPaths runs the tests marked MAIN_PATH, and fails a file without any", { timeout: 60_000 }, async (t) => {
   const marked = `import { MAIN_PATH } from ${MARKS}; test("a", MAIN_PATH, () => undefined);`;
   const other = 'test("b", () => undefined);';
   const { passed, skipped, failures } = await run(t, [fileWith(t, marked + other)], { onlyMainPaths: true });

@@ -126,7 +126,7 @@ test("a Blend withdrawal that had to be requested again fails the run, unless a 
   assert.deepEqual(kinds(ledger, isProvider, true, { dropsAt: 90 }), []);
 });
 
-test("a Blend provider that goes online with its tip in an earlier epoch needn't be a core node in the current epoch, but must be in later ones", () => {
+test("a Blend provider that goes online with an outdated tip must act as a core node only from the next epoch on", () => {
   const slot = 3 * EPOCH_SLOTS + 5;
   const missing = (epoch: number, tip: number) =>
     kinds(ledger, (node, now) => isProvider(node) && (node !== "validator-0" || now !== epoch), false, {
