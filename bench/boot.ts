@@ -208,8 +208,8 @@ function cpuSeconds(list: readonly number[]): number {
 }
 
 /**
- * Returns the share of all cores that the whole run uses during the slots, what one node uses, and how many slots ended
- * with more than one tip.
+ * Returns the run's CPU use as a share of all cores, the CPU and memory use per node, and the number of slots that
+ * ended with more than one tip.
  */
 async function steadyLoad(run: Run) {
   await awaitStage(run, "drive", "stage.started");

@@ -61,7 +61,10 @@ async function measure(executable: string, args: readonly string[], runs: number
   };
 }
 
-/** Each worker runs the same number of trials, so that its warm-up has the same share of the time. */
+/**
+ * Gives each worker the same number of trials, so that warm-up takes the same share of the time for any number of
+ * workers.
+ */
 function explore(jobs: number) {
   const trials = jobs * Math.ceil(Number(values.trials) / 2);
   const flags = ["--trials", String(trials), "--jobs", String(jobs), "--duration", "90s", "--shrink-budget", "0s"];

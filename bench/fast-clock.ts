@@ -104,7 +104,7 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
     return { ...now, ...(earlier && { earlier, timesEarlier: now.trialsPerHour / earlier.trialsPerHour }) };
   },
   async busy() {
-    // Each busy loop ends at the latest when this process does.
+    // Each busy loop exits by itself if this process ends first.
     const spin = () => spawn("sh", ["-c", `while kill -0 ${process.pid}; do :; done`], { stdio: "ignore" });
     const spinners = Array.from({ length: 8 }, spin);
     const command = [EXECUTABLE, here("../scenarios/chaos.scenario.ts"), "--clock", "fast"];

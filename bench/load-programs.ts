@@ -252,7 +252,8 @@ function contextOf(
     nodeKind: referenceKind,
     clock: systemClock,
     chainStart: 0,
-    // Evaluated when the workload has its wallets, since creating thousands of keys takes seconds.
+    // A getter, so that the time starts only once the workload has its wallets. Creating thousands of keys takes
+    // seconds.
     get driveEnds() {
       return systemClock.now() + MS;
     },

@@ -87,7 +87,7 @@ async function withSink<T>(core: number | null, work: (port: string) => Promise<
 }
 
 /**
- * Measures the exchanges per second of each sender, and the generator's as shares of the bare loop's. The senders take
+ * Measures each sender's exchanges per second, and the generator's rates relative to the bare loop. The senders take
  * turns within a second or two, because the speed of a shared machine changes from second to second.
  */
 async function rates(core: number | null) {

@@ -31,7 +31,7 @@ const EVENTS = Number(values.events);
 
 const id = (name: string) => createHash("sha256").update(name).digest("hex");
 
-/** Writes the events of a long run of five nodes with traffic. Returns the count and digest that seal it. */
+/** Writes the events of a long run of five nodes with traffic. Returns their count and digest. */
 function writeStream(path: string, planDigest: string): { count: number; sha256: string } {
   const file = openSync(path, "w");
   const digest = createHash("sha256");

@@ -46,7 +46,10 @@ test-results/ gets each file's log and JUnit report, the durations of files and 
 repeated because the machine disturbed them. More than ${MAX_REPEATS} repeats are a failure.
 The last line is "N passed, N failed".`;
 
-/** Components beyond this machine's processes, by the folder of their tests: how to detect them and how to get them. */
+/**
+ * The external components that some tests need, keyed by the folder of those tests. Each entry says how to detect the
+ * component and how to install it.
+ */
 const COMPONENTS = {
   compose: { there: engineAnswers, get: "apt-get install docker.io, and start dockerd" },
   k8s: { there: () => hasCluster(), get: "run scripts/ci-provision and the tests as root; see test/cluster/README.md" },
@@ -264,7 +267,8 @@ async function allTests(files: readonly TestFile[], checking: Promise<void>): Pr
     await runGroups(computedQueue, workers, true);
     filling.push(runGroups(fillerQueue, workers, true));
   };
-  // Keep one processor free for the real-time tests with short slots. It joins the other workers when those are over.
+  // Keep one processor free for the real-time tests with short slots. Once those tests have ended, one more worker
+  // starts and uses it.
   let computing: Promise<void> | undefined;
   if (inCluster) {
     await withCluster(async () => {

@@ -16,7 +16,7 @@ export interface OptionSpec {
    */
   readonly isOwn?: true;
   /**
-   * Set if a task may have an option with the same name as this switch. When written with a value, it means the task's
+   * Set if a task may have an option with the same name as this switch. A flag with a value then means the task's
    * option.
    */
   readonly isShared?: true;

@@ -14,8 +14,8 @@ import { cacheFolder } from "./setup/cache-folder.ts";
 const EARLY_23 = /^23\.(\d|10)\./;
 
 /**
- * Prints the path of a Node that can run the program: this one, or else one that it fetches. The first lines of the npm
- * package's command ask for it. Resolves with the exit code.
+ * Prints the path of a Node that can run the program: the current Node, or else a downloaded one. The start-up script
+ * of the npm package's command needs this path. Resolves with the exit code.
  */
 export async function printNode(): Promise<number> {
   const { node: version } = process.versions;

@@ -142,7 +142,10 @@ function exampleSection(examples: Command["examples"], columns: number): Section
   return { title: "Examples", body: table(rows, columns) };
 }
 
-/** Aligns the meanings, and wraps them at words. If the terms leave them too little room, each goes below its term. */
+/**
+ * Formats terms and their descriptions as two columns with word wrapping. If the second column would be too narrow,
+ * each description goes below its term.
+ */
 function table(rows: readonly Row[], columns: number): string {
   const width = Math.max(0, ...rows.map(([term]) => term.length));
   const isStacked = columns - width - 4 < Math.min(45, columns / 2);

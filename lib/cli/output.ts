@@ -142,7 +142,10 @@ function onceOpened(name: StreamName, act: (stream: NodeJS.WriteStream) => void)
   });
 }
 
-/** Writes bytes without a stream. Returns whatever is left, for a stream to write later or to report the error. */
+/**
+ * Writes bytes without a stream. Returns the unwritten bytes, so that a stream can write them later or report the
+ * error.
+ */
 function writeDirectly(descriptor: number, bytes: Uint8Array): Uint8Array {
   let left = bytes;
   try {

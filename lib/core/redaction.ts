@@ -21,8 +21,8 @@ export function withoutUrlPasswords(text: string): string {
 const REDACTED = "[redacted]";
 
 /**
- * Returns a function that removes these keys from JSON values, where they are text in any encoding, or numbers. It also
- * removes passwords from URLs. A value without secrets is returned unchanged.
+ * Returns a function that removes these keys from JSON values. It finds a key as text in any encoding, or as numbers.
+ * It also removes passwords from URLs. A value without secrets is returned unchanged.
  */
 export function redactor(keys: readonly Uint8Array[]): <T>(value: T) => T {
   if (keys.length === 0) return withoutPasswords;

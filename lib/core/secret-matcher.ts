@@ -118,7 +118,10 @@ function headPattern(form: string): string {
   return exact.replace(/ (?=\S)/g, "\\s+");
 }
 
-/** Matches a form at a position: all of it, or its start if the text was cut there. A space matches a wrapped line. */
+/**
+ * Matches one encoding of a secret at a position. A prefix also matches if the text was truncated there. A space in the
+ * secret matches a line wrap.
+ */
 function matchAt<F extends Form>(text: string, start: number, form: F): Match<F> | null {
   let end = start;
   let length = 0;

@@ -6,7 +6,7 @@ export class TaskSet {
 
   constructor(signal: AbortSignal) {
     this.#signal = signal;
-    // `within` passes the failure on. This handler only prevents an unhandled rejection if nobody awaits that.
+    // `within` rethrows the failure. This handler only prevents an unhandled rejection if nobody awaits `within`.
     this.#failure.promise.catch(() => undefined);
   }
 

@@ -202,7 +202,8 @@ function refusal(
 ): Defect | null {
   const restartBefore = restartFinder(events);
   const isQuick = (node: string, t: number) => (restartBefore(node, t)?.downMs ?? Infinity) <= QUICK_RESTART_MS;
-  // Nearly every upgrade is a quick restart, so excusing the upgraded node would leave its new program unjudged.
+  // Don't excuse a node whose program has changed. Nearly every upgrade is a quick restart, so the new program would
+  // never be judged.
   const isChanged = (node: string, t: number) =>
     changes.some((one) => one.node === node && one.from <= t && t < one.to);
   const mayBeDeadLink = ({ block: { t }, leader, nodes }: Missed) =>
@@ -220,7 +221,10 @@ function refusal(
   return { t: block.t, nodes, text, isCertain: accepted === 0 && unexplainedMs(events, span) > BUSY_MS };
 }
 
-/** A healthy node seldom misses a proposal, but a download can bring an unreadable one in time by chance. */
+/**
+ * The number and share of late blocks that count as a defect. A healthy node seldom misses a proposal. A node that
+ * can't read proposals may still get some blocks in time by download.
+ */
 const TOO_LATE = { blocks: 4, share: 0.75 };
 
 function lateness({ maker, taker, gossip: { timely, late } }: Exchange): Defect | null {
@@ -270,7 +274,7 @@ async function recordComplaints(ctx: RunContext): Promise<void> {
 const EXITING_MS = 250;
 const QUOTED_CHARACTERS = 400;
 
-/** Returns the first unusual error among the last moments of a log, if its lines begin with their times. */
+/** Returns the first unusual error in the last moments of a log. Only lines that begin with a timestamp count. */
 function firstOfLastErrors(ctx: RunContext, node: string): string | undefined {
   let errors: { readonly t: number; readonly line: string }[] = [];
   for (const written of ctx.cluster.log?.(node) ?? []) {

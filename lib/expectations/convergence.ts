@@ -26,7 +26,7 @@ import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const USUAL_MS = 10_000;
-/** Nodes get this many slots to exchange their blocks, if that is longer than the usual time. */
+/** Nodes get this many slots to exchange their blocks, if that is longer than `USUAL_MS`. */
 const EXCHANGE_SLOTS = 5;
 
 /** The time that nodes get to converge on one chain after a fault. */

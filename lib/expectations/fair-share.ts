@@ -106,7 +106,7 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
     const own = blocks.filter(({ block }) => made.get(block)?.leaders.includes(name));
     return { name, blocks: own.length, ...must(ranges[i], `the limits of ${name}`) };
   });
-  // Count the blocks with an unknown leader in a node's favour when testing its minimum, because they may be its own.
+  // Add the blocks with an unknown leader when testing a node's minimum, because that node may have made them.
   const unfair = led.filter((one) => one.blocks + anonymous < one.minimum || one.blocks > one.maximum);
   const isOpen = ({ blocks: own, minimum, maximum }: Led) => own < minimum || own + anonymous > maximum;
   if (anonymous === blocks.length || (unfair.length === 0 && led.some(isOpen))) {
@@ -205,7 +205,7 @@ function fairShareAlpha({ topology }: Plan, falseAlarm: number): number {
 function fairShareSlots(plan: Plan, { p }: Forecast, falseAlarm: number): number {
   const stakes = plan.topology.nodes.map(({ stake }) => stake);
   const part = Math.min(...stakes) / stakeOf(plan.topology.nodes);
-  // With first-seen ties, only the slots that it wins alone are certain to be its own.
+  // If the first block to arrive wins a tie, the node can count only on the slots in which it is the sole winner.
   const share = plan.consensus.tieBreak === "smaller-id" ? p * part : (1 - p) ** (1 - part) - (1 - p);
   return Math.ceil(Math.log(fairShareAlpha(plan, falseAlarm)) / Math.log1p(-share));
 }

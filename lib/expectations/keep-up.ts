@@ -50,14 +50,14 @@ type Options = v.InferOutput<typeof schema>;
 
 /** The chain counts as stalled if a healthy chain has such a long gap between blocks with at most this probability. */
 const STANDSTILL = 1e-9;
-/** A run that ends in a gap with at most this probability waits for another block. */
+/** If the run ends during a gap between blocks whose probability is at most this, it waits for another block. */
 const SUSPECT_GAP = 1e-3;
 /** Findings name all nodes, but the summary only this many. */
 const MOST_NAMED = 5;
 
 /**
- * The name of the failure in which a node lags too far behind. Unlike a standstill, it stands even if the chain grows
- * again.
+ * The name of the failure in which a node lags too far behind. Unlike a standstill, this failure is final even if the
+ * chain grows again.
  */
 export const NODE_BEHIND = "node behind";
 
@@ -145,8 +145,8 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
     const violations = [violation("chain-stalled", still, lateIn({ from: found.grewAt, to: window.closedAt }))];
     return new Excuses(events).weigh({ ...result("failed", `${still}; ${OFF}`), findings, violations }, true);
   }
-  // A late recovery makes the run inconclusive, unless a node has forked: it may have too little stake to make a block
-  // in time.
+  // A late recovery makes the run inconclusive, unless a node has forked. A forked node may have too little stake to
+  // make a block in time.
   if (healOf(events) === "late" && found.forked.length === 0) {
     return result("inconclusive", "not every node was seen to follow the chain after the drive", OFF);
   }

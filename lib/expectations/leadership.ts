@@ -45,8 +45,8 @@ export const leadership = standingCheck<typeof schema>({
   kind: "leadership",
   rule: "every node with stake makes blocks",
   options: schema,
-  // A busy machine can fail this check: a slow node may get another block for a slot before it starts its own, and then
-  // skips it.
+  // A busy machine can fail this check: a slow node skips its slot if another block for that slot arrives before it
+  // starts its own.
   dependsOnPace: true,
   traits: ["seesSymptoms"],
 
@@ -166,7 +166,7 @@ function gapViolation(gap: LeadingGap, events: readonly RunEvent[], window: Wind
   };
 }
 
-/** A node gets a warning if its low number of blocks is as improbable as this. */
+/** A node gets a warning if the probability of making so few blocks is at most this. */
 const ODD = 1e-4;
 
 function shortfallViolation(shortfall: Shortfall, window: Window): Violation {
@@ -184,7 +184,8 @@ function shortfallViolation(shortfall: Shortfall, window: Window): Violation {
 }
 
 /**
- * The run learns that a node is online at most this late, because the node reports it with a delay and is only polled.
+ * The longest delay until the run learns that a node is online. The node reports its state late, and the run only polls
+ * it.
  */
 const ONLINE_WITHIN_MS = 10_000;
 

@@ -159,7 +159,7 @@ function wasAllowed(node: string, at: number | undefined, events: readonly RunEv
     // A full disk excuses only the panics between the time it filled up and the node's exit.
     if (disk?.type === "node.disk" && disk.condition === "full")
       return at !== undefined && disk.t <= at && at <= end.t + 1;
-    // If the exit's event lists its panics, as in newer runs, they were already skipped when the log was read.
+    // Newer runs list the allowed panics in the exit's event. Those panics were already skipped when the log was read.
     if (end.panics) return false;
     const began = events.find((one) => one.type === "node.started" && one.node === node && one.start === end.start);
     return at === undefined || (at >= (began?.t ?? 0) - CLOCK_SLACK_MS && at <= end.t + CLOCK_SLACK_MS);

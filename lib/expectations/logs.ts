@@ -98,7 +98,7 @@ function search({ cluster, events, plan }: RunContext, { rules }: Options): void
     for (const written of own.length === 0 ? [] : cluster.log(name)) {
       const text = plainLine(written);
       if (lines++ === 0) cut = isCutNote(text);
-      // After a CR, as behind a progress bar, the text starts at the left edge again, so `^` must match there too.
+      // Let `^` match after a CR too, because a CR returns to the start of the line, as in a progress bar.
       const parts = text.includes("\r") ? [text, ...text.split("\r").filter((each) => each !== "")] : [text];
       for (const one of own) {
         const part = parts.findLast((each) => one.pattern.test(each));

@@ -51,8 +51,8 @@ function judge(evidence: Evidence): Judgement {
     (one) => isWronglyAccepted(one) || !mayFailRequests(timeline, { from: one.sentAt, to: one.t }, one.node),
   );
   if (judged.length === 0) return undecided(`all ${counted(all.length, "odd request")} met a node under a fault`);
-  // Find the requests that were allowed to crash a node. Only such an exit lists its panics, and its cause is the
-  // node's last request.
+  // Find the requests that were allowed to crash a node. Only an allowed exit lists its panics, and the node's last
+  // request is taken as its cause.
   const allowed = new Map(
     ends
       .filter(({ panics }) => panics)
@@ -110,7 +110,7 @@ function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllow
     fields,
     ...more,
   });
-  // A node that gave a proper answer may have ended for any reason, which `no-unexpected-exit` reports.
+  // Don't blame the request for an exit if the node answered it properly. `no-unexpected-exit` reports that exit.
   if (end && (isAllowed || status === null || (status >= 500 && !asked.isUpAfter))) {
     return finding(EXIT, `ended on ${what}: ${end.why}`, { fields: { ...fields, said: end.why } });
   }

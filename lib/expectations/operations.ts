@@ -97,8 +97,8 @@ function judge(evidence: Evidence, window: Window): Judgement {
   ].filter((group) => group.some((life) => life.isIncluded || isAccepted(life)));
   const missing = groups.filter((group) => !group.some(({ isIncluded }) => isIncluded));
   const probes = events.filter((event) => event.type === "operation.probed");
-  // A probe transaction shows that a format is valid for only one build, so ignore probes in a run with several
-  // programs.
+  // Ignore probe transactions in a run with several programs, because a probe shows only that one build accepts a
+  // format.
   const isFormKnown = probes.length > 0 && (evidence.plan.programs?.length ?? 1) === 1;
   // Only the embedded node may refuse a transaction because it lacks blocks. A real node's mempool doesn't look at the
   // chain.

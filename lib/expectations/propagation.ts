@@ -172,7 +172,10 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   return { outcome: "passed", summary, figures, limits, findings: [], ...known };
 }
 
-/** Describes a node whose blocks reach no peer by its restarts before the first loss, its gossip, and its log. */
+/**
+ * Returns the violation for a node whose blocks reach no peer. It describes the node's restarts before the first lost
+ * block, its gossip, and its log.
+ */
 function findingOf(
   unheard: Unheard,
   { events, plan }: Evidence,

@@ -22,7 +22,10 @@ import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const MIB = 1024 * 1024;
-/** All cases together send about 35 MiB, so a node that keeps all of it stays far below this. */
+/**
+ * The limit on a node's memory growth. All cases together send about 35 MiB, so even a node that keeps everything stays
+ * far below it.
+ */
 const MOST_GROWN_MIB = 256;
 
 type Tried = EventOf<"peer.tried">;
@@ -42,8 +45,8 @@ export const testPeer: BuiltInExpectation<typeof noOptions> = {
     hasKnownFaults: true,
     figures: () => ["offers", "tested", "untested"],
     kindsOfViolation: kindsBy("case"),
-    // The trial still counts as judged if cases stayed untested only because the build's log doesn't say which rule it
-    // applied.
+    // Some cases stay untested only because the build's log doesn't say which rule it applied. Such cases alone don't
+    // keep the trial from counting as judged.
     testedLess: ({ figures, warnings = [] }) =>
       Number(figures["tested"]) > 0 && warnings.length > 0 && warnings.every(({ fields }) => fields["isFromLog"]),
   },
@@ -113,7 +116,7 @@ function unconcluded(events: readonly RunEvent[]): string[] {
 }
 
 /**
- * Marks a node's cases as untested, instead of as a skipped rule, if its log never names a flaw. Such a node may simply
+ * Changes the outcome `rule-skipped` to `untested` for each node whose log never names a flaw. Such a node may simply
  * check the leader's proof first.
  */
 function withoutHidden(all: readonly Tried[]): readonly Tried[] {
@@ -130,8 +133,8 @@ function withoutHidden(all: readonly Tried[]): readonly Tried[] {
 function violationOf({ node, case: name, by, outcome, said, block, defect, n, since, t }: Tried): Violation {
   // The name may be unknown, because a stored run can have a test case that this version lacks.
   const kind = Object.hasOwn(CASE_KINDS, name) ? CASE_KINDS[name as PeerCase] : undefined;
-  // Name the way of delivery only for a case with a block. The text of any other case already says that it is a
-  // download.
+  // Say how the message was delivered only if the case has a block. The text of every other case already says that it
+  // is a download.
   const way = block ? ` by ${by}` : "";
   return {
     kind: outcome,
@@ -157,7 +160,7 @@ function takenLater(events: readonly RunEvent[], all: readonly Tried[]): Violati
 }
 
 /**
- * Finds blocks that neither a node nor the test peer's cases made. Only a header proves that, because logs can be
+ * Finds blocks that neither a node nor the test peer made. Only a block's header can prove that, because logs can be
  * incomplete.
  */
 function foreignBlocks({ events, plan }: Evidence, all: readonly Tried[]): Violation[] {

@@ -156,7 +156,8 @@ export function createThresholds(
           outcome,
           results.map(({ text }) => text),
         ),
-        // If a metric has both a lower and an upper limit, their worst values differ. Report that of the broken limit.
+        // If a metric has both a lower and an upper limit, each limit has its own worst value. Report the value for the
+        // broken limit.
         figures: Object.fromEntries([...checked, ...broken].map(({ limit, value }) => [limit.subject, value])),
         limits: Object.fromEntries(limits.map((limit) => [`${limit.subject} ${limit.op}`, limitOf(limit)])),
         findings: listed(details.map(({ text }) => text)),

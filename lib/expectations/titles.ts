@@ -9,12 +9,12 @@ import { failedStep } from "../model/evidence/folds/steps.ts";
 import { fingerprint, ownFingerprint, wholeWords } from "../model/evidence/text.ts";
 import type { Violation } from "../model/verdict.ts";
 
-/** The title of a violation, in words that stay the same over runs. */
+/** The title of a violation. Its wording is the same in every run. */
 export interface Named {
   readonly title: string;
   /**
-   * Distinguishes bugs that break the same rule. It is part of a bug's stored name, so never reword it. Each way
-   * becomes a separate finding, so define only ways that a single bug rarely causes together.
+   * Distinguishes bugs that break the same rule. It is part of a bug's stored name, so never reword it. Each value
+   * becomes a separate finding, so don't define values that a single bug often causes together.
    */
   readonly way?: string | undefined;
   /** Set if the rule is judged only at fixed moments, so that the time of a violation says nothing about its cause. */
@@ -24,7 +24,10 @@ export interface Named {
 type Fields = Violation["fields"];
 
 const MOST_QUOTED = 70;
-/** A short word that ends with digits, such as `sha256`, is no id. The parts of a UUID follow a dash. */
+/**
+ * Matches a short word that ends with digits, such as `sha256`, which isn't an id. The parts of a UUID can look the
+ * same, but follow a dash.
+ */
 const WORD = /^[a-z]+\d{1,3}$/i;
 
 /** Quotes the start of a message for a bug's name, with placeholders for its numbers and ids. */
@@ -45,7 +48,7 @@ export function quoted(message: unknown): string {
   return `"${wholeWords(text, MOST_QUOTED)}"`;
 }
 
-/** Shortens a long chain of errors to its first and its last link, because the cause stands at the end. */
+/** Shortens a long chain of errors to the first and the last error, because the last one is the root cause. */
 function withCause(message: string): string {
   if (message.length <= MOST_QUOTED) return message;
   const [first = "", ...causes] = message.replace(/ \{.*/s, "").split(": ");
@@ -317,7 +320,10 @@ const OF_VIOLATIONS = new Map<string, Titles[string]>(
   [CONSENSUS, PROGRESS, LEDGER, TRAFFIC, PROCESSES, OF_PEER].flatMap((titles) => Object.entries(titles)),
 );
 
-/** Names a violation of a built-in check. It is undefined if the check names its failure as a whole. */
+/**
+ * Names a violation of a built-in check. Returns undefined if the check names only its whole failure, not single
+ * violations.
+ */
 export function nameViolation({ kind, fields }: Pick<Violation, "kind" | "fields">): Named | undefined {
   const entry = OF_VIOLATIONS.get(kind);
   return asNamed(typeof entry === "function" ? entry(fields) : entry);
@@ -368,7 +374,10 @@ const OF_CHECKS: Readonly<
   },
 };
 
-/** Names the failure of a built-in check that no violation describes. Any other finding is a metric with a limit. */
+/**
+ * Names a built-in check's failure that has no violation. A finding without a title of its own is taken as a metric
+ * that broke its limit.
+ */
 export function nameFailure(check: string, finding: string, events: readonly RunEvent[]): Named {
   const title = finding === "" ? `the check ${check} fails` : `the figure "${finding}" breaks its limit`;
   return asNamed(OF_CHECKS[check]?.(finding, events)) ?? { title };

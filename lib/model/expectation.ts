@@ -103,14 +103,17 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   /** Schema of its options, with their defaults. Unless their type says otherwise, functions get checked options. */
   readonly options: Schema;
   /**
-   * The condition under which a plan gets this check automatically: always, if the scenario enables node control, has
-   * wallets or has several programs, with the workload that adds the check, or only on request. A scenario can request
-   * any check, except one that belongs to a workload that the scenario lacks.
+   * When a plan gets this check automatically: always, with node control, with wallets, with several programs, with the
+   * workload that adds the check, or only on request. A scenario can request any check, unless the check belongs to a
+   * workload that the scenario lacks.
    */
   readonly comes: "always" | "with-control" | "with-wallets" | "with-programs" | "with-workload" | "on-request";
-  /** True if it judges the blockchain. Nodes without one can't have it. */
+  /** True if the check judges the blockchain. It then can't be used with nodes that have no blockchain. */
   readonly needsChain: boolean;
-  /** True if a stalled or overloaded machine can make it fail. If a judgement has `violations`, these decide instead. */
+  /**
+   * True if a stalled or overloaded machine can make the check fail. Ignored if a judgement has `violations`, because
+   * the run then decides for each violation separately.
+   */
   readonly dependsOnPace: boolean;
   readonly traits?: readonly Trait[];
   readonly planning?: Planning<Options>;
@@ -142,7 +145,10 @@ interface Planning<Options> {
    * hasn't been validated yet when this is called.
    */
   defaults?(plan: Plan, nodeKind: NodeKind): Readonly<Record<string, Json>>;
-  /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
+  /**
+   * The values to assume for options that older plans lack. Needed where today's defaults would change the verdicts of
+   * those runs.
+   */
   readonly formerly?: Readonly<Record<string, Json>>;
   /** Returns true if the option at this dotted path is a wall-clock duration, which profiles don't scale. */
   isMachineTime?(options: PlannedComponent["options"], path: string): boolean;
@@ -192,7 +198,7 @@ interface Observing<Options> {
   suspects?(evidence: Evidence, options: Options): Suspicion | null;
   /** Set if the check judges final blocks, so that the run has to wait until the last blocks with traffic are final. */
   readonly awaitsFinality?: true;
-  /** Set if it judges how nodes stop, so that the run stops them before it is judged. */
+  /** Set if the check judges how nodes stop. The run then stops the nodes before it judges the check. */
   readonly judgesStops?: true;
   /** Set if the check needs every planned slot, so that the settle stage must not end early. */
   readonly countsSlots?: true;

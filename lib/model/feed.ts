@@ -79,7 +79,10 @@ export interface BlockFeed {
    * @example const depths = block.txs.map((hash) => feed.txDepth(hash));
    */
   txDepth(tx: TxHash): number | undefined;
-  /** Returns the number of blocks on top of the canonical block with this message; undefined if there is none. */
+  /**
+   * Returns the number of blocks on top of the canonical block that contains this message; undefined if no canonical
+   * block contains it.
+   */
   messageDepth(message: MessageId): number | undefined;
   /**
    * Returns each node's last report about its chain.
@@ -96,6 +99,6 @@ export interface NodeView {
   readonly tip: HeaderId;
   readonly height: number;
   readonly lib: HeaderId;
-  /** Set if the last request to the node failed. It has the reason. */
+  /** The reason why the last request to the node failed; absent if it succeeded. */
   readonly silence?: string;
 }

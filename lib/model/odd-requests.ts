@@ -37,7 +37,7 @@ export interface ProbeMaterial extends RequestMaterial {
   readonly blocks: readonly SeenBlock[];
   /** Those of `blocks` that aren't final, so that a node still has their ledgers. */
   readonly liveBlocks: readonly HeaderId[];
-  /** The channels that had messages lately. In the last round, those that ever had one. */
+  /** The channels with recent messages. In the last round of requests, all channels that ever had a message. */
   readonly channels: readonly ChannelId[];
   /** The keys of the wallets that every node follows. */
   readonly keys: readonly NotePublicKey[];
@@ -55,7 +55,10 @@ export interface RequestParts {
 /** One route of a node's API, with a sample request whose fields the workload replaces with odd values. */
 export interface RouteSample {
   readonly method: NodeRequest["method"];
-  /** `{name}` stands for the field of that name in `url`. Its other fields make the query. */
+  /**
+   * The route's path. `{name}` stands for the field of that name in the request's `url`. The other fields of `url` form
+   * the query string.
+   */
   readonly path: string;
   /** Returns a sample request. It has only fields that the node reads. */
   sample?(material: RequestMaterial): RequestParts;
@@ -81,7 +84,7 @@ export interface RouteSample {
    * few.
    */
   readonly isCostly?: true;
-  /** Set if the answer has a value on each line. */
+  /** Set if the answer is a stream with one value per line. */
   readonly lines?: "finite" | "endless";
   /**
    * The fields in a stream of blocks whose values depend on when the node received the block, and so may differ between

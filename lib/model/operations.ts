@@ -25,7 +25,10 @@ export type Act =
       readonly outputs: readonly Output[];
       /** The wallet that sends the transfer. It signs if there are no inputs. */
       readonly author?: NotePublicKey;
-      /** Makes the transfer invalid: it gets no proof, or a message's kind of proof by this key. */
+      /**
+       * Makes the transfer invalid. With `none`, it gets no proof. With a signer, it gets the kind of proof that a
+       * message would have, signed by that key.
+       */
       readonly wrongProof?: "none" | Signer;
     }
   | {
@@ -40,7 +43,10 @@ export type Act =
        */
       readonly configured?: Act | undefined;
     }
-  /** Gives a channel its keys. `threshold` of them must sign each later change and each move of its notes. */
+  /**
+   * Sets a channel's keys. `threshold` of these keys must sign each later reconfiguration, and each operation that
+   * moves the channel's notes.
+   */
   | ({
       readonly type: "configure";
       readonly keys: readonly Hex32[];
@@ -66,7 +72,10 @@ export type Act =
       readonly at: RunningNode["bound"];
       /** The provider's ZK key, which signs too. By default, it is the key of the note. */
       readonly zkId?: NotePublicKey;
-      /** The nonce of a withdrawal whose declaration no node lists. Without it, the node is asked for the nonce. */
+      /**
+       * The nonce for a withdrawal. Set it if no node lists the declaration. By default, the node is asked for the
+       * nonce.
+       */
       readonly nonce?: number;
     };
 
@@ -121,15 +130,16 @@ export interface BuiltTx {
 export type TxAnswer =
   | { readonly type: "accepted" }
   /**
-   * `busy`: the node has no room or time now. `refused`: it rejects the transaction, with its API's status for that.
-   * `unread`: it doesn't know this format. `failed`: it reports an internal error.
+   * `busy`: the node has no room or time for the transaction now. `refused`: the node rejects it, with the status that
+   * its API uses for rejections. `unread`: the node doesn't know this format. `failed`: the node reports an internal
+   * error.
    */
   | ({ readonly type: "busy" | "refused" | "unread" | "failed" } & NodeResponse);
 
 /** A node's answer to a reward claim. `early`: no reward yet. `refused`: any other reason. `unread`: unknown format. */
 export type ClaimAnswer =
   | { readonly type: "accepted"; readonly tx: TxHash }
-  /** `hasNoReward` is set if the node's words are known to mean that it has nothing to claim. */
+  /** `hasNoReward` is set if the node's message is one that is known to mean that there is no reward to claim. */
   | { readonly type: "early" | "refused" | "unread"; readonly said: string; readonly hasNoReward?: true };
 
 /** Writes transactions through one node. Its methods throw as those of the node's client do. */
@@ -151,7 +161,7 @@ export interface OperationsClient {
   >;
   /** Lets the node claim the reward for one of its blocks. */
   claim?(signal: AbortSignal): Promise<ClaimAnswer>;
-  /** Returns the note that a claim has got in this block. Returns null if the node doesn't tell. */
+  /** Returns the reward note that a claim created in this block. Returns null if the node doesn't report it. */
   rewardOf?(claim: TxHash, block: HeaderId, signal: AbortSignal): Promise<OwnedNote | null>;
 }
 

@@ -44,11 +44,14 @@ export type DownloadDefect = (typeof DOWNLOAD_DEFECTS)[number];
 /** A connection from the test peer to one node. Each call rejects with NR-PEER-LINK if the node doesn't take part. */
 export interface PeerLink {
   publish(topic: "blocks" | "transactions", message: Hex): Promise<void>;
-  /** Asks for the blocks that lead from a known one to `want`, or their first batch. Returns null if the node refuses. */
+  /**
+   * Downloads the blocks between a `known` block and `want`, or only the first batch of them. Returns null if the node
+   * refuses.
+   */
   download(want: HeaderId, known: readonly HeaderId[]): Promise<readonly Hex[] | null>;
   prepare(answer: DownloadAnswer): Promise<void>;
   fateOf(want: HeaderId): Promise<AnswerFate>;
-  /** Resolves once the node has answered a request that followed all earlier messages. */
+  /** Sends a request after all earlier messages, and resolves once the node has answered it. */
   flush(): Promise<void>;
   close(): Promise<void>;
 }

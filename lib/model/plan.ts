@@ -63,7 +63,7 @@ export type PlannedProgram = v.InferOutput<typeof plannedProgram>;
 
 const plannedService = v.object({
   name: v.string(),
-  /** A name on the PATH, a path, or the node whose program it runs. */
+  /** The service's program: a name on the PATH, a path, or `{ of }` for the program of that node. */
   program: v.union([v.string(), v.object({ of: v.string() })]),
   image: v.optional(v.string()),
   /** The names of its ports. */
@@ -181,7 +181,10 @@ export const PlanSchema = v.object({
   deployer: v.string(),
   /** Set if the run skips the time in which all its processes sleep. */
   clock: v.optional(v.literal("fast")),
-  /** The proofs that are asked for. If absent, each executable runs as it is. The report says which ones a run had. */
+  /**
+   * The kind of proofs that the plan requests. If absent, each executable runs unchanged. The report says which kind a
+   * run used.
+   */
   proofs: v.optional(v.picklist([...PROOFS, "dev if possible"])),
   nodeKind: v.string(),
   /**
@@ -191,7 +194,7 @@ export const PlanSchema = v.object({
   customNodeKind: v.optional(v.literal(true)),
   /** The built checkout whose genesis tool and template define the chain. */
   nodeSource: v.optional(v.string()),
-  /** The template of the deployment file that replaces that of each checkout. */
+  /** A template for the deployment file. It replaces each checkout's own template. */
   nodeTemplate: v.optional(v.string()),
   /** The folder with a finished deployment file, and a file for each node. */
   nodeFiles: v.optional(v.string()),

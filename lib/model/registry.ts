@@ -17,7 +17,7 @@ export interface Registry {
   readonly deployers: ReadonlyMap<string, Backend>;
   readonly workloads: ReadonlyMap<string, WorkloadKind>;
   readonly expectations: ReadonlyMap<string, ExpectationKind>;
-  /** A function, because defining the tasks takes time and few plans have any. */
+  /** Returns the tasks by name. This is a function because defining the tasks takes time, and few plans have any. */
   tasks(): ReadonlyMap<string, Task>;
   /** Absent if the caller resolves no plans. @throws CodedError NR-SNAPSHOT-* */
   readSnapshot?(path: string): StoredSnapshot;

@@ -13,7 +13,10 @@ import type { Prometheus } from "./prometheus.ts";
 import type { Shell } from "./shell.ts";
 import type { SignAhead, SigningRow, Wallet } from "./sign-ahead.ts";
 
-/** The kind of a run's nodes. It also has the members of its program and its chain, for custom code. */
+/**
+ * The node kind of a run. For the convenience of custom code, the members of the kind's program and chain are available
+ * directly on it.
+ */
 export type RunningKind = NodeKind &
   NodeChain &
   Omit<NodeProgram, "prepare" | "attach"> &

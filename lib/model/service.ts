@@ -124,7 +124,10 @@ export function endpointAt(host: string, port: number): Endpoint {
   return { host, port, url: `http://${host.includes(":") ? `[${host}]` : host}:${port}` };
 }
 
-/** Returns the form in which a backend gets a service: a node without stake or peers. Its role means nothing. */
+/**
+ * Represents a service as a node without stake or peers, which is how a backend receives it. The role is only a
+ * placeholder.
+ */
 export function asMember(name: string, index: number): PlannedNode {
   return { name, role: "validator", index, stake: 0, neighbours: [], joinsLate: true };
 }

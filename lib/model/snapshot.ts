@@ -37,7 +37,10 @@ export const ManifestSchema = v.object({
   version: v.string(),
   /** Set if the chain has dev proofs, which only test copies accept. */
   proofs: v.optional(v.literal("dev")),
-  /** All keys derive from the seed. The genesis derives from them, the other parts of `network`, and `chain`. */
+  /**
+   * All keys derive from the seed. The genesis derives from those keys, from the other fields of `network`, and from
+   * `chain`.
+   */
   network: v.object({
     seed: v.pipe(v.string(), v.nonEmpty()),
     consensus,
@@ -62,7 +65,7 @@ export type Manifest = v.InferOutput<typeof ManifestSchema>;
 
 /** A snapshot on disk whose files are complete. */
 export interface StoredSnapshot {
-  /** Absolute path of its folder, without links. */
+  /** The absolute path of the snapshot's folder, with symbolic links resolved. */
   readonly path: string;
   readonly manifest: Manifest;
 }

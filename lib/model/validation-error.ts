@@ -2,8 +2,8 @@ import type { ErrorCode } from "../core/error-codes.ts";
 import type { Json, Plan } from "./plan.ts";
 
 /**
- * A problem found in a plan, before it is traced to a line, flag or variable. `path` is the dotted path of the field:
- * within a workload or expectation if that reports it, otherwise within the plan.
+ * A problem found in a plan, before it is traced to a line, flag or variable. `path` is the dotted path of the field.
+ * It is relative to the workload or expectation that reports the problem, or otherwise to the plan.
  */
 export interface ValidationError {
   readonly code: ErrorCode;
@@ -12,7 +12,10 @@ export interface ValidationError {
   readonly message: string;
   /** How to fix the problem. */
   readonly hint: string;
-  /** Set if the fix requires different stakes. A plan that takes its stakes from a snapshot keeps them. */
+  /**
+   * Set if the fix requires different stakes. The problem is then ignored for a plan that takes its stakes from a
+   * snapshot.
+   */
   readonly needsOtherStakes?: true;
   /** Changes that together remove the problem and keep the meaning of the test. Without them, the plan is refused. */
   readonly fits?: readonly Fit[];

@@ -62,8 +62,8 @@ export type Detail =
   /** A problem on the host, or a cause with its count. The run adds both kinds to the expectation's findings. */
   | { readonly kind: "machine" | "cause"; readonly text: string }
   /**
-   * A metric's result that the judgement's summary repeats, or the samples of that metric. `said` is the text that
-   * follows the metric's name.
+   * A line with a metric's result, which the judgement's summary repeats, or a line with that metric's samples. `said`
+   * is the text after the metric's name.
    */
   | { readonly kind: "result" | "samples"; readonly text: string; readonly figure: string; readonly said: string };
 
@@ -99,7 +99,7 @@ export interface Violation {
   readonly fields: Readonly<Record<string, Metric>>;
 }
 
-/** The section of a run's history in which to look for the cause of a metric. */
+/** The section of a run's history in which to look for the reason why a metric broke its limit. */
 export type Topic =
   | "slow-transactions"
   | "lost-transactions"

@@ -109,7 +109,7 @@ export interface WorkloadKind<Options = unknown> {
   volume?(options: Options, plan: Plan, forecast: Forecast): Partial<Record<"transactions" | "blobs" | "size", number>>;
   /** Returns the workload's schedule, for `nomos-run plan --json`. */
   timetable?(options: Options, plan: Plan): readonly object[];
-  /** Returns the expectations that a plan gets with this workload, unless it switches them off by name. */
+  /** Returns the expectations that this workload adds to a plan. A scenario can switch them off by name. */
   expectations(options: Options): readonly Pick<PlannedComponent, "kind" | "name" | "options">[];
   create(component: PlannedComponent, plan: Plan): Workload;
 }

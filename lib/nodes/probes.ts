@@ -1,4 +1,6 @@
-/** The sample requests for comparing the API answers of two builds, for the routes that several kinds of node have. */
+/**
+ * Sample requests for comparing the API responses of two builds. They cover the routes that several node kinds share.
+ */
 
 import type { HeaderId } from "../model/chain/types.ts";
 import type { ProbeMaterial, RequestParts } from "../model/odd-requests.ts";

@@ -6,7 +6,7 @@ import type { Sources } from "./sources.ts";
 import type { WrittenDocument } from "./written.ts";
 
 /**
- * Sets those defaults of expectations that depend on the plan's chain. Options from the scenario or a flag are kept.
+ * Fills in the expectation defaults that depend on the plan's chain. Keeps options that the scenario or a flag has set.
  */
 export function withChainDefaults(
   plan: Plan,

@@ -33,8 +33,8 @@ export function checkClock(plan: Plan): readonly ValidationError[] {
 }
 
 /**
- * Returns the unit of time in which a run polls its nodes, normally a slot. Polling slows a fast clock down, so with
- * that clock the unit is a fifth of the block interval, if that is longer. Each block then gets as many polls as usual.
+ * Returns the time unit for polling the nodes, normally a slot. Polling slows a fast clock down, so on that clock the
+ * unit is a fifth of the block interval, but at least a slot. Each block then gets as many polls as usual.
  */
 export function pollUnitMs({ clock, consensus: { slotMs, f } }: Plan): number {
   return clock ? slotMs * Math.max(1, Math.round(0.2 / f)) : slotMs;

@@ -27,8 +27,8 @@ export function deeperFinality(k: number): Fit {
 }
 
 /**
- * Returns the validation errors to fix next: the first one whose changes are all allowed, and others with the same code
- * that change different fields. The rest must be found again in the changed plan.
+ * Returns the validation errors to fix next: the first error whose fix is allowed, plus errors with the same code whose
+ * fixes change other fields. The next round of checks finds the remaining errors again.
  */
 export function nextFits(
   validationErrors: readonly ValidationError[],

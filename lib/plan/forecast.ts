@@ -9,7 +9,8 @@ import type { Forecast } from "../model/workload.ts";
 import { knownExpectations } from "./components.ts";
 
 /**
- * The blocks that the last transaction needs besides the k for finality: one to include it, and a spare for a reorg.
+ * The number of blocks that the last transaction needs on top of the k blocks for finality: one to include it, and a
+ * spare for a reorg.
  */
 const INCLUSION_BLOCKS = 2;
 /** Safety margin in standard deviations: about one run in 500 needs longer. */
@@ -99,7 +100,10 @@ export function blockIntervalMs(plan: Plan, nodeKind: NodeKind): number {
   return plan.consensus.slotMs / healthyNetwork(plan, nodeKind).occupancy;
 }
 
-/** In the average time for this many blocks, the chance of getting fewer than two is below one in a million. */
+/**
+ * A wait for two blocks is allowed this many average block intervals. The chance that it takes longer is below one in a
+ * million.
+ */
 const SURE_BLOCKS = 18;
 /** The number of slots that `SURE_BLOCKS` blocks take on average on the embedded node's default chain. */
 export const USUAL_SLOTS = 20;

@@ -60,7 +60,10 @@ export interface Settings {
   readonly snapshot?: string | undefined;
   /** `--duration`, in ms; not scaled by the profile. */
   readonly durationMs?: number | undefined;
-  /** Set if a duration that is too short may be extended for any kind of node, even if the user chose it. */
+  /**
+   * Allows planning to extend a duration that is too short. This applies to every node kind, and even to a duration
+   * that the user chose.
+   */
   readonly lengthens?: boolean;
   /** `--strict`: reject a plan that its nodes can't run, instead of adjusting it. */
   readonly strict?: boolean | undefined;

@@ -5,8 +5,8 @@ import { CAPABILITIES } from "../model/backend/capability.ts";
 type OneOrMore<T> = T | readonly T[];
 
 /**
- * Describes when a test is run, skipped or expected to fail. A run must match every field, and one of the values if a
- * field is an array.
+ * Describes when a test is run, skipped or expected to fail. A run must match every field. It matches an array if it
+ * matches any of its values.
  */
 export interface RunCondition {
   /** `embedded`, `logos`, `nomos`, or the name of your own kind. */
@@ -59,8 +59,8 @@ export interface Marks {
   readonly skips: readonly Mark[];
   readonly fails: readonly FailMark[];
   /**
-   * The source lines of the calls that defined the test, outermost first. The first in the test's own file is reported
-   * as the test's line.
+   * The source lines of the calls that defined the test, outermost first. Reports use the first call in the test's own
+   * file as the test's location.
    */
   readonly spans: readonly LineSpan[];
 }

@@ -78,8 +78,8 @@ export function resolve(written: WrittenPlan, settings: Settings, registry: Regi
 }
 
 /**
- * Adds the problems that depend on flags, environment, backend and node kind to those that `build()` found, so the author
- * can fix all of them at once. Ignores the parts of the plan that `build()` refused.
+ * Extends the problems that `build()` found with those that depend on flags, environment, backend and node kind, so the
+ * author can fix all at once. Ignores the parts of the plan that `build()` refused.
  */
 export function refusedForAll(refused: RefusedPlan, settings: Settings, registry: Registry): RefusedPlan {
   if (!refused.draft) return refused;
@@ -216,7 +216,8 @@ function fitToNodes(
 ): { readonly plan: Plan; readonly found: Findings } {
   const { nodeKind, registry } = drafted;
   let plan = withChainDefaults(withDerived(drafted.plan, nodeKind, registry), nodeKind, inputs);
-  // Some problems appear only after others are fixed, and a refusal under `strict` must list them all.
+  // Collect the problems of all rounds. Some appear only after others are fixed, and with `strict` the error must list
+  // them all.
   const unfitted: ValidationError[] = [];
   for (let round = 1; ; round++) {
     const context = { ...drafted, plan, wrong: drafted.wrong.copy() };

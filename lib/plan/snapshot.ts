@@ -1,4 +1,7 @@
-/** Starts a plan from a snapshot. The snapshot supplies what the scenario leaves open, and the rest must match it. */
+/**
+ * Starts a plan from a snapshot. The snapshot supplies the settings that the scenario omits. The scenario's own
+ * settings must match the snapshot.
+ */
 
 import { canonicalJson, digestOf } from "../core/canonical-json.ts";
 import { CodedError } from "../core/errors.ts";
@@ -164,8 +167,8 @@ function walletsText({ wallets: { count, totalFunds, named = [] } }: Manifest["n
 }
 
 /**
- * Returns true if this program can read state that the given version saved. The embedded node reads that of every
- * earlier version, and other programs only their own.
+ * Returns true if this program can read state that the given version saved. The embedded node can also read state from
+ * earlier versions. Other programs need the same version.
  */
 function readsStateOf({ program, version }: FoundProgram, saved: string): boolean {
   return version === saved || (program === "nomos-run" && saved.localeCompare(version, "en", { numeric: true }) < 0);

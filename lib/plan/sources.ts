@@ -17,7 +17,9 @@ export class Sources {
     this.#overrides.set(path, path.startsWith("setup.") ? by.replace(/=.*/s, "") : by);
   }
 
-  /** Returns the flag or variable that set the plan's value at this path. One that set a parent doesn't count. */
+  /**
+   * Returns the flag or variable that set the plan's value at exactly this path. Overrides of parent paths don't count.
+   */
   overrideOf(path: string): string | undefined {
     return this.#overrides.get(path);
   }

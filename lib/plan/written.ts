@@ -31,7 +31,7 @@ interface CustomPart {
   readonly metrics?: readonly string[];
 }
 
-/** A custom workload, without the faults in its context. Their type is defined in a higher layer. */
+/** A custom workload. Its context type omits the faults, because their type is defined in a higher layer. */
 export interface WrittenWorkload extends Omit<Workload, "resend">, CustomPart {
   /** Capabilities that the backend and the node kind must have; checked before the run starts. */
   readonly needs?: readonly Capability[];

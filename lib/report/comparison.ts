@@ -27,7 +27,10 @@ interface RecordedTest extends TestIdentity {
 /** The percentage by which each metric may get worse. A metric without a tolerance is shown, but not judged. */
 export type Tolerances = Readonly<Partial<Record<KeyMetric["id"], number>>>;
 
-/** The change of one metric. Its values are the means of each side's runs, and null if no run has the metric. */
+/**
+ * The change of one metric. `before` and `after` are averages over the runs of each side, or null if no run has the
+ * metric.
+ */
 export interface Change extends Pick<KeyMetric, "id" | "name" | "unit" | "better"> {
   readonly before: number | null;
   readonly after: number | null;
@@ -43,7 +46,7 @@ export interface Change extends Pick<KeyMetric, "id" | "name" | "unit" | "better
   readonly outcome: "regressed" | "worse" | "noise" | "tolerated" | "same" | "better" | "new" | "neutral";
 }
 
-/** The runs of one plan, with different seeds, beside their baseline. */
+/** Compares the runs of one plan, which differ in their seeds, with their baseline. */
 export interface Comparison {
   readonly title: string;
   /** The ids of the runs on each side. A side is empty if it lacks the plan. */
@@ -55,10 +58,11 @@ export interface Comparison {
   readonly changes: readonly Change[];
 }
 
-/** A change counts only if chance alone would make it less often than this. */
+/** The significance level: a change counts only if its p-value is below this. */
 export const NOISE_CHANCE = 0.001;
 /**
- * Noise is estimated only from at least this many runs of both sides together. With fewer, it would excuse any change.
+ * The minimum number of runs, on both sides together, for estimating noise. With fewer runs, the estimate would be
+ * large enough to explain any change.
  */
 export const FEWEST_RUNS = 6;
 
@@ -104,8 +108,8 @@ function failed(side: readonly Sample[]): number {
 }
 
 /**
- * Returns false if a metric says nothing about which run is better. A longer run has more blocks, whatever its pace, and
- * the fast clock leaves out waits for a CPU or the disk.
+ * Returns false if a metric can't show which run is better. For example, a longer run has more blocks even if it is no
+ * faster, and the fast clock skips waits for a CPU or the disk.
  */
 export function hasDirection(metric: string, before: Plan, after: Plan): boolean {
   if (before.clock !== after.clock) return false;
@@ -130,7 +134,8 @@ export function outcomeOf(comparisons: readonly Comparison[]): "passed" | "faile
 }
 
 /**
- * The runs of one test whose plans differ only in their seeds. The plan alone isn't enough, because it omits the steps.
+ * The runs of one test whose plans differ only in their seeds. The plan alone can't identify a group, because it omits
+ * the test's steps.
  */
 interface Group {
   readonly plan: Plan;
@@ -243,8 +248,9 @@ function changeOf(
 }
 
 /**
- * The least standard deviation between seeds that the tests assume, as a share of the metric. The slowest transactions
- * and recoveries take whole slots, so five seeds often agree closely although a sixth would differ by a quarter.
+ * The minimum standard deviation between seeds that the t-tests assume, as a fraction of the metric. The slowest
+ * transactions and recoveries take whole slots, so five seeds often agree closely although a sixth would differ by a
+ * quarter.
  */
 const LEAST_NOISE = { blocks: 0.01, throughput: 0.01, p50: 0.02, p95: 0.12, p99: 0.12, recovery: 0.12, steps: 0.02 };
 

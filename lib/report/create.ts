@@ -7,7 +7,7 @@ import { createTtyReporter } from "./tty.ts";
 import { verdictBlock } from "./verdict-block.ts";
 
 interface ReporterTraits {
-  /** The kind of output. A document needs an output of its own, while annotations can share one with text. */
+  /** The kind of output. A document needs its own file or stream, while annotations can share one with text. */
   readonly writes: "text" | "document" | "annotations";
   /** Set if the reporter prints the verdict of the whole command, which must come last. */
   readonly endsCommand?: true;

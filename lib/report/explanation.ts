@@ -72,10 +72,11 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   const tallies = talliesOf(judged, () => history);
   const causes = tallies.flatMap((tally) => tallyText(tally, history));
   const own = findingsOf(judged, { machine: trouble, cause: causes })
-    // For a near miss, keep the findings that the summary quotes, because its title shows margins instead.
+    // For a near miss, keep the findings that the summary quotes, because the reason's title shows the margins instead
+    // of that summary.
     .filter(({ kind }) => kind === "samples" || kind === "own" || (kind === "summarised" && outcome === "passed"));
-  // Counted causes replace the check's own messages, except the worst samples. For lost blocks keep a few, because the
-  // causes say why nodes disagree, but not on what.
+  // Counted causes replace the check's own messages, except the worst samples. For lost blocks, keep a few messages,
+  // because the causes say why nodes disagree but not what they disagree about.
   const most = causes.length === 0 ? own.length : tallies.some(({ topic }) => topic === "lost-blocks") ? EXAMPLES : 0;
   const shown = own.filter(({ kind }, i) => i < most || kind === "samples").map(({ text }) => shortIds(text));
   return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...causes, ...shown] }];

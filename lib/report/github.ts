@@ -17,7 +17,10 @@ const FINDINGS_SHOWN = 5;
 const UNFINISHED_SHOWN = 5;
 /** GitHub shows ten errors and ten warnings per step. The tenth is reserved for a note on what was left out. */
 const MOST_ANNOTATIONS = 9;
-/** GitHub drops a summary of more than 1 MiB entirely. Passed runs have a lower limit, to leave room for the others. */
+/**
+ * GitHub discards a summary that is larger than 1 MiB. Passed runs get a lower limit, to leave room for runs that
+ * didn't pass.
+ */
 const MOST_BYTES = 960 * 1_024;
 const MOST_BYTES_FOR_PASSED = 512 * 1_024;
 

@@ -120,8 +120,8 @@ function plainSuite(name: string, cases: readonly TestCase[]): Suite[] {
 /** Returns suites for the parts of a command's result that aren't runs. */
 function commandSuites(result: CommandResult): Suite[] {
   const { absent, ended, error, unfinished, comparisons, searches, leftOut, skipped } = result;
-  // Add the file to a skipped test's name if another test has it too. CI servers keep only one suite per name, so it
-  // could hide a failure.
+  // Add the file to a skipped test's name if another test has the same name. CI servers keep only one suite per name,
+  // so the skipped test could hide a failure.
   const byName = Map.groupBy([...ended.map(({ name }) => name), ...skipped.map(({ title }) => title)], (name) => name);
   const nameOf = ({ title, id }: Skipped) => (byName.get(title)?.[1] ? labelled(title, [["file", id]]) : title);
   // Add the command's error only if all runs finished. Otherwise the unfinished run already reports it.

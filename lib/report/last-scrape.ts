@@ -41,7 +41,7 @@ export class LastScrape {
     this.#unseen = isWanted ? {} : null;
   }
 
-  /** Waits until a scrape has the last verdict, or is overdue. */
+  /** Waits until the last verdict has been scraped, or until the next scrape is overdue. */
   async wait(note: (text: string) => void): Promise<void> {
     if (this.#scrapedAt === null) return;
     const end = this.#scrapedAt + Math.min(this.#intervalMs ?? USUAL_INTERVAL_MS, LONGEST_INTERVAL_MS) + SLACK_MS;

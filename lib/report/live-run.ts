@@ -61,14 +61,14 @@ export class LiveRun {
     return size === 0 ? "" : `, ${size} not answering`;
   }
 
-  /** True while the scenario's steps run. They end the drive, so its length is unknown. */
+  /** True while the scenario's steps run. The stage `drive` ends when they do, so its length is unknown. */
   get isInSteps(): boolean {
     return this.now.stage === "drive" && hasSteps(this.#plan);
   }
 
   /**
-   * Returns the planned time from the start of the drive until the verdict, and how much of it is left. Returns null
-   * while the nodes start, while steps run, and once the run is judged.
+   * Returns the planned time from the start of the stage `drive` until the verdict, and how much of it is left. Returns
+   * null while the nodes start, while steps run, and once the run is judged.
    */
   timeLeft(): { readonly leftMs: number; readonly wholeMs: number } | null {
     const { stage, stageStartedAt } = this.now;

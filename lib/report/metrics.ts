@@ -69,7 +69,7 @@ const SUFFIXES = [
 /** Returns the name and the unit of a metric or a limit. An unknown identifier is split into words. */
 export function labelOf(id: string, owner?: Owner): Pick<ShownMetric, "name" | "unit"> {
   if (owner && hasTrait("limitsMetrics")(owner)) return thresholdLabel(id);
-  // Show queries and patterns that the user wrote as they are, without splitting them into words.
+  // Don't split user-written queries and patterns into words. Show them unchanged.
   if (!/^[a-z][A-Za-z0-9]*$/.test(id) || (owner && hasTrait("runsQueries")(owner))) return { name: id, unit: "" };
   if (owner && hasTrait("limitsRate")(owner) && (id === "rate" || id === "atLeast")) {
     const unit = owner.figures["per"] === "block" ? "tx/block" : "tx/s";
@@ -84,7 +84,10 @@ export function labelOf(id: string, owner?: Owner): Pick<ShownMetric, "name" | "
   return { name: `${wordsOf(rank)} ${measure === "arrival" ? "block propagation" : latency}`, unit };
 }
 
-/** A threshold's metric is named after its subject, and its limit after the subject and the comparison. */
+/**
+ * Returns the label of a threshold's metric or limit. The metric's id is the threshold's subject, and the limit's id
+ * adds the comparison operator.
+ */
 function thresholdLabel(id: string): Pick<ShownMetric, "name" | "unit"> {
   const [, subject = id, op = ""] = /^(.*?)( (?:[<>]=?|==))?$/s.exec(id) ?? [];
   const [, over, kind, figure, node = ""] = /^(?:([\w.]+)\(\s*)?([\w-]+)\.(\w+)\s*\)?( +on +\S+)?$/.exec(subject) ?? [];
@@ -216,7 +219,7 @@ function healingIn(events: readonly RunEvent[]): number | undefined {
 
 /** A metric beside its limit. */
 export interface ShownLimit extends Margin, Pick<ShownMetric, "name" | "unit"> {
-  /** The value and the limit with their unit. They have enough digits to differ, unless they are equal. */
+  /** The value and the limit with their unit. If they differ, both get enough digits to show the difference. */
   readonly valueText: string;
   readonly limitText: string;
 }
@@ -267,8 +270,8 @@ export function unequalMetrics(judged: JudgedExpectation): readonly string[] {
 }
 
 /**
- * Returns the broken limits that can replace a failure's summary. Returns none if they would omit one of the summary's
- * results, such as that of an `==` limit.
+ * Returns the broken limits to show instead of a failure's summary. Returns none if the summary has a result that they
+ * don't cover, such as a broken `==` limit.
  */
 export function headlineLimits(judged: JudgedExpectation): readonly ShownLimit[] {
   const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];

@@ -23,8 +23,8 @@ const warning = (text: string): EventLine => ({ weight: "warning", text });
 const bad = (text: string): EventLine => ({ weight: "bad", text });
 
 /**
- * The level of detail. `screen` omits the stages, which its panel shows, and `log` prints them. Both give a planned
- * fault one summary, and only `all` lists what each node did meanwhile.
+ * The level of detail. `screen` omits the stages, because its panel shows them. `log` prints them. Both print one
+ * summary for each planned fault. Only `all` lists what each node did during the fault.
  */
 export type Detail = "screen" | "log" | "all";
 
@@ -151,7 +151,7 @@ export class Narrator {
   }
 
   /**
-   * Returns an event's line, unless the event is planned or an error that a fault explains. An outage then takes one
+   * Returns an event's line, but hides planned events and errors that a fault explains. This reduces an outage to one
    * line.
    */
   #calmLine(event: RunEvent): EventLine | null {

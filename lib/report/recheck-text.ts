@@ -14,14 +14,17 @@ export type Judged = Pick<RunReport, "verdict" | "why" | "build" | "expectations
 
 /** The new judgement of a recorded run, together with the original one. */
 export interface RecheckReport extends Judged, Pick<RunReport, "runId" | "name"> {
-  /** Set if the test is marked to fail, so that the run counts differently from its new verdict. */
+  /** Set if the test is marked as expected to fail. The run's result as a test then differs from its new verdict. */
   readonly marked?: MarkedEnd | undefined;
   readonly recorded: Omit<Judged, "expectations">;
   /** Reasons for outcomes that differ from the recorded ones. */
   readonly reasons: readonly Reason[];
   /** One line for each outcome, metric and limit that has changed since the run. */
   readonly changed: readonly string[];
-  /** This version's default checks for which the recorded run, made by another version, has no evidence. */
+  /**
+   * The default checks of this version that can't be judged, because another version recorded the run without their
+   * evidence.
+   */
   readonly notJudged?: readonly string[];
 }
 

@@ -33,7 +33,7 @@ export function caveatsOf(expectations: readonly JudgedExpectation[]): Caveats {
   ];
 }
 
-/** Formats a remark for outputs that have no place for its kind. */
+/** Formats a remark with its kind as a prefix, for outputs that have no separate field for the kind. */
 export function remarkText({ kind, text }: Remark): string {
   return `${kind === "known" ? "known bug" : "warning:"} ${text}`;
 }

@@ -43,16 +43,25 @@ export interface Reporter {
   note(text: string): void;
   /** Stops showing progress until the returned function is called, so that a person can type. */
   hold?(): () => void;
-  /** Called once, after the last event, with the contents of `run.json`. `isRepeated` says that a repeat replaces it. */
+  /**
+   * Called once, after the last event, with the contents of `run.json`. `isRepeated` means that a retry replaces this
+   * run.
+   */
   end(report: RunReport & { readonly isRepeated?: true }): void;
   /** Called instead of `end` when there will be no report. */
   abandon(): void;
 }
 
-/** Reports all runs of one command. It can be killed at any time, so its output must always show what is missing. */
+/**
+ * Reports all runs of one command. The command can be killed at any time, so the output must always show which runs are
+ * missing.
+ */
 export interface CallReporter {
   open(header: RunHeader): Reporter;
-  /** Announces a run in another process, which is opened only after it ends. The returned function retracts that. */
+  /**
+   * Announces a run in another process. `open` is called for such a run only after it ends. The returned function
+   * withdraws the announcement.
+   */
   begin?(title: string): () => void;
   /** Called before the first run and after the end of each. */
   progress(unfinished: readonly Unfinished[]): void;

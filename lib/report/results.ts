@@ -34,7 +34,7 @@ export interface Failure {
   readonly expectation?: string;
   /** The name of the overview's row that summarises this failure. */
   readonly row?: string;
-  /** The main causes. If there are any, the terminal leaves the findings to `why`. */
+  /** The main causes. If there are any, the terminal omits the findings, which the command `why` still shows. */
   readonly causes?: readonly string[] | undefined;
   /** Short facts, each with its label. */
   readonly facts?: readonly (readonly [label: string, text: string])[];

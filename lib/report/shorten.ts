@@ -24,7 +24,7 @@ export function clamp(text: string, columns: number, most: number): string[] {
   const width = Math.max(20, columns);
   const lines = wrapped(text, width);
   if (most === Number.POSITIVE_INFINITY) return lines;
-  // A path is only of use if it is whole, so a long word may fill a second row.
+  // Let a long word overflow into a second row, because a truncated path is useless.
   const kept = lines.slice(0, most).map((line) => fit(line, most > 1 ? 2 * width : width));
   if (lines.length <= most) return kept;
   const [last = ""] = wrapped(kept.at(-1) ?? "", width - 2);

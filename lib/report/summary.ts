@@ -130,7 +130,7 @@ export function caveatGroups({ ended }: CommandResult) {
 function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped, repeated }: CommandResult): string[] {
   const states: readonly State[] = ["passed unexpectedly", ...VERDICTS_WORST_FIRST, "failed as expected"];
   const counts = states.map((each) => [ended.filter((run) => stateOf(run) === each).length, each] as const);
-  // An endless command has no planned number of runs, so only its lost runs count as not run.
+  // An endless command has no planned number of runs, so only the runs that it left unfinished count as not run.
   const lost = stoppedBy === undefined ? countRuns(unfinished) : 0;
   const notRun = Number.isFinite(planned) ? planned - ended.length : lost;
   return [
@@ -144,7 +144,7 @@ function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped, rep
     .concat(absent.map((shard) => `${shard} is missing`));
 }
 
-/** Counts all that decides a command's verdict. */
+/** Summarises the counts that decide a command's verdict. */
 export function tally(result: CommandResult): string {
   const { comparisons, searches } = result;
   const regressed = comparisons.filter((comparison) => regressionsOf(comparison).length > 0).length;

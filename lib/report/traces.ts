@@ -54,7 +54,7 @@ export function sendTraces(url: URL, protocol: string | undefined, warn: (text: 
       ([key, value]) => [`nomos_run.${key}`, value],
     );
     const run = tracer.startSpan(name, { startTime: new Date(start), attributes: Object.fromEntries(attributes) });
-    // A trace shows real time, so the stages of a fast run shrink to fit it.
+    // A trace shows real time, so scale the stages of a run on the fast clock to the run's real duration.
     const scale = fastClockMs ? lengthMs / fastClockMs : 1;
     for (const { stage, outcome, startedAt: t, ms } of stages) {
       const span = tracer.startSpan(

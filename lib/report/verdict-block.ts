@@ -143,8 +143,8 @@ function overview({ rows: all, failures }: Results, layout: Layout, view: View):
 }
 
 /**
- * Readers look first for the checks that found something although they passed, then for those that their scenario asked
- * for, and last for those that examined nothing.
+ * Ranks a check by its interest to the reader. Checks that passed with findings come first, then checks that the
+ * scenario asked for. Checks that examined nothing come last.
  */
 function interestOf({ outcome, judged }: Row): number {
   const comes = BUILT_IN_EXPECTATIONS.get(judged?.kind ?? "")?.comes ?? "on-request";

@@ -20,7 +20,7 @@ export interface FailedStep {
   readonly lines: readonly [headline: string, ...details: string[]];
 }
 
-/** A run's report, with the causes of its verdict that only its events have. */
+/** A run's report, plus the causes of its verdict that are recorded only in its events. */
 export interface WatchedRun extends RunReport {
   readonly step?: FailedStep | undefined;
   readonly workloads?: readonly (Omit<WorkloadProblem, "source"> & { readonly source: Site | undefined })[];

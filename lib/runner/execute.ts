@@ -54,8 +54,8 @@ async function execute(options: RunOptions): Promise<RunReport> {
   const kept = await tearDown(run, isUp ? run.keep !== "never" : keeps(run, end.verdict), report);
   const audit = await inventory.audit();
   if (!kept) for (const leftover of leftovers(audit)) report(leftover);
-  // Wait one event-loop turn, because uncaught errors from the checks surface that late and no stage is left to see
-  // them.
+  // Wait one event-loop turn for uncaught errors from the checks. They surface only then, when no stage is left to
+  // report them.
   await clock.sleep(0);
   for (const { aborted, reason } of [interrupt, recorder.failed]) {
     if (aborted && !reported.has(reason) && !hasCode(reason, "NR-CORE-INTERRUPTED")) report(reason);

@@ -59,7 +59,7 @@ export function scenarioError(thrown: unknown): CodedError | undefined {
 export function uncaughtError(thrown: unknown): CodedError {
   const frames = framesOf(thrown);
   const place = frames.find(isUsers);
-  // A coded error is the user's mistake even if its stack shows no user code, as happens when a call isn't awaited.
+  // Blame the user for a coded error even if its stack shows no user code. That happens when a call isn't awaited.
   const isBug = thrown instanceof CodedError ? thrown.code === "NR-CORE-INTERNAL" : frames.some(isOurs);
   if (place || !isBug) return blamed("uncaught error", thrown, place);
   return new CodedError("NR-CORE-INTERNAL", `uncaught error: ${errorText(thrown)}`, {

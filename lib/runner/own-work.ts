@@ -2,7 +2,10 @@ import { createHook } from "node:async_hooks";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { OwnWork } from "../workloads/steps/tools.ts";
 
-/** A timer, socket, process or thread. Code counts as waiting for it while it would keep the event loop alive. */
+/**
+ * A timer, socket, process or thread. As long as it keeps the event loop alive, the user's code counts as waiting for
+ * it.
+ */
 interface Resource {
   hasRef?(): boolean | undefined;
   /** Node sets this on a timer that has fired or was cleared. */

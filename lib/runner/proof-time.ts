@@ -18,7 +18,9 @@ import type { Network, Run } from "./run.ts";
 
 /** How many proofs are timed. The fastest one counts, because other load on the machine can only slow a proof down. */
 const TRIALS = 4;
-/** The minimum share of the cores that is assumed to be free for transaction proofs, however much block proofs need. */
+/**
+ * The share of the cores that is always assumed to be free for transaction proofs, even if block proofs need all cores.
+ */
 const LEAST_CORES = 0.1;
 
 const proves = (component: PlannedComponent) =>

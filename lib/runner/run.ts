@@ -99,7 +99,10 @@ export interface RunOptions
   readonly tracked?: <T>(who: string, work: () => T) => T;
   /** Is called with the network after a failed step, before anything is healed or judged. The run waits for it. */
   readonly onPause?: ((paused: PausedNetwork) => Promise<void>) | undefined;
-  /** The folder for a snapshot of all nodes, if the run finds no failure and has stopped them. */
+  /**
+   * The folder for a snapshot of all nodes. The snapshot is saved only if the run finds no failure and has stopped the
+   * nodes.
+   */
   readonly snapshotTo?: string | undefined;
   /** Collects line coverage from nodes whose program is instrumented. */
   readonly counts?: RunCounts;
@@ -126,7 +129,10 @@ export interface Run extends RunOptions {
   readonly machine: MachineWatch | undefined;
   /** The guardian that starts the run's processes. Null before preflight, and for a run without processes. */
   guardian: Guardian | null;
-  /** Writes `run.json` for a network that stays up while its runner goes on. The end of the run replaces it. */
+  /**
+   * Writes a preliminary `run.json` for a network that stays up while its runner keeps running. The final report
+   * replaces that file.
+   */
   reportSoFar(end: Conducted): Promise<void>;
   /** Returns the nodes' program, once it was found. */
   program(): FoundProgram | undefined;

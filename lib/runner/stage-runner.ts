@@ -129,7 +129,8 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
   const slot = plan.consensus.slotMs;
   // Allow time for a large genesis, which is written for each node and then read by it.
   const genesisMs = 1_000 * Math.floor((nodes * plan.wallets.count) / GENESIS_WALLETS_PER_SECOND);
-  // Allow time for a cluster to pull images and add machines, for the nodes and for two earlier rounds of helper pods.
+  // Allow time for a cluster to pull images and add machines. The nodes need this time, and so do two earlier rounds of
+  // helper pods.
   const podsMs = plan.kubernetes ? plan.kubernetes.timeoutMs + nodes * 500 : 0;
   // Allow time for new pods only if the plan replaces them. Otherwise a node restarts inside its pod, which is quicker.
   const replacesPods = plan.kubernetes?.outages === "pod" || plan.programs !== undefined;

@@ -241,7 +241,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
 
 /**
  * Returns the id of a simulated run. The seed, scenario and program fully determine such a run, so identical runs share
- * an id. It appears in the event stream, so it must not contain the time of day.
+ * an id. The id appears in the event stream, so it must not contain the time of day.
  */
 function simulatedRunId(planDigest: string, scenarioDigest: string | null): string {
   const digest = createHash("sha256")

@@ -106,7 +106,7 @@ function standstillError(who: string, standstill: Standstill): CodedError {
   return new CodedError("NR-SIM-STANDSTILL", `${who} ${does}, so no time passes`, { hint });
 }
 
-/** Wraps custom workloads and expectations so that `caller` names them in everything that they do. */
+/** Wraps custom workloads and expectations so that `caller` holds their name while their code runs. */
 function tracked({ workloads, expectations, ...others }: CustomComponents, caller: Caller): CustomComponents {
   const track = <T extends object>(who: string, component: T): T =>
     new Proxy(component, {

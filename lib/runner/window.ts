@@ -23,7 +23,7 @@ export interface Window {
   /** Returns the context of a workload or expectation. */
   context(component: string, signal: AbortSignal): RunContext;
   /**
-   * Lets a workload that has stopped sending new traffic resend lost transactions. Otherwise the time spent in the
+   * Lets a workload resend lost transactions after it has stopped sending new ones. Otherwise the time spent in the
    * stage `heal` would count as their latency.
    */
   resend(workload: Workload): void;

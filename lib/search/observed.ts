@@ -26,7 +26,9 @@ export interface Disagreement {
   readonly isUnsteady?: true;
   readonly nodes: readonly [string, string];
   readonly values: readonly [string, string];
-  /** Set if the values are lists or objects, which are too long for a title. Lists of two lengths give those. */
+  /**
+   * Set if the values are lists or objects, which are too long for a title. `lengths` is set if their lengths differ.
+   */
   readonly composite?: { readonly lengths?: readonly [number, number] };
   readonly request?: string | undefined;
 }
@@ -38,7 +40,7 @@ export interface LoggedError {
   readonly stem: string;
   /** Set if these words are known to prove a bug. */
   readonly isGrave?: true | undefined;
-  /** Set if the run knows the words of the whole message, as it does for a usual error. */
+  /** Set if nomos-run recognises the whole message, as it does for a usual error. */
   readonly isKnown?: true | undefined;
 }
 

@@ -20,7 +20,7 @@ export interface Trial {
   readonly signals?: readonly string[];
   /** Set if the search ended the run. Its broken rules count, but it hasn't tried its themes. */
   readonly isCutOff?: true;
-  /** Set if the nodes' proofs delayed them, or the run lowered its load for them. */
+  /** Set if making proofs delayed the nodes, or if the run lowered its load because of slow proofs. */
   readonly hadSlowProver?: true;
   /** Set for a test that is expected to fail. */
   readonly expectedFailure?: ExpectedFailure | undefined;
@@ -29,7 +29,7 @@ export interface Trial {
   readonly isSkipped?: true;
   /** The names of the tests in a saved file that didn't run. */
   readonly otherTests?: readonly string[] | undefined;
-  /** The text of an error in the setup, which every commit of the node would get. Only `bisect` reads it. */
+  /** The message of a setup error that would occur with every commit of the node. Only `bisect` reads it. */
   readonly mistake?: string;
   /** Absent if no run began. */
   readonly run?: {

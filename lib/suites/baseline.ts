@@ -47,7 +47,7 @@ export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] 
     // A committed baseline may omit the large event file. It then has fewer metrics.
     const stream = join(folder, "events.ndjson");
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
-    // Runs are compared by the proofs that they had, and not by those that they asked for.
+    // Compare runs by the kind of proofs that they actually used, not by the kind that their plan asked for.
     const plan = withProofs(lock.plan, report.nodeProgram?.proofs);
     return [{ folder, runId, verdict, test, plan, figures: [...keyMetrics(report, events), ...stepsTime(report)] }];
   });
@@ -84,7 +84,7 @@ export interface Baseline {
   check(names: readonly string[], isShared: boolean): void;
   /** Compares the runs of the command. Returns nothing if the baseline has none of them. */
   compare(runs: readonly { readonly folder: string }[]): readonly Comparison[];
-  /** Returns the runs that keep these comparisons from passing. */
+  /** Returns the runs that cause these comparisons not to pass. */
   fallenShort<Run extends { readonly folder: string }>(runs: readonly Run[], comparisons: readonly Comparison[]): Run[];
   /** Returns the `--baseline` and tolerance flags for a scenario; undefined if the baseline has no run of it. */
   flagsFor(name: string, title?: string): readonly string[] | undefined;

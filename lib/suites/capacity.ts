@@ -18,7 +18,10 @@ import { nodeKindHas, runsIn } from "../model/traits.ts";
 /** What a run is expected to need. */
 export interface Demand {
   readonly cpus: number;
-  /** The CPUs that the run needs once its nodes are up. Set if that is fewer, and measurements show all its load. */
+  /**
+   * The CPUs that the run needs once its nodes are up. Set only if it needs fewer CPUs then, and the machine's measured
+   * load includes all of the run's load.
+   */
   readonly settledCpus?: number;
   readonly bytes: number;
   /** False for a simulation or a fast clock: a busy machine slows it down, but doesn't change its verdict. */
@@ -30,7 +33,9 @@ const MIB = 2 ** 20;
 const USABLE = 0.75;
 /** More runs than this at once gain little, and each has several processes. */
 const MOST = 64;
-/** A run is still starting for this long: it needs more CPU than later, and measurements don't show all of it yet. */
+/**
+ * A run counts as starting for this long. During that time it needs extra CPU, which measurements don't fully show yet.
+ */
 const START_MS = 2_000;
 const START_CPUS = 0.5;
 /** After this time, a network is under load. A real node then needs at least a third of its start-up reservation. */
@@ -39,7 +44,7 @@ const SETTLED_SHARE = 1 / 3;
 /** A shorter measurement of the CPUs is mostly noise. */
 const LOOK_MS = 1_000;
 
-/** A run on the fast clock waits for its disk and its own processes, so three of them fill two CPUs. */
+/** A run on the fast clock often waits for its disk and its own processes, so three such runs fit on two CPUs. */
 const FAST_CPUS = (2 * USABLE) / 3;
 const RUNNER = { cpus: 0.04, bytes: 200 * MIB };
 const EMBEDDED_NODE = { cpus: 0.02, bytes: 30 * MIB };

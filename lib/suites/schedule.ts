@@ -20,7 +20,10 @@ export class Schedule {
   /** Infinite for `--until-failure` without `--repeat`. */
   readonly planned: number;
   readonly #waiting: readonly Waiting[];
-  /** The runs that have begun and haven't passed, in that order. A run without a verdict has null. */
+  /**
+   * The runs that have begun and haven't passed, in the order in which they began. The value is null until a run has a
+   * verdict.
+   */
   readonly #begun = new Map<PreparedRun, Verdict | null>();
   #round = 0;
 

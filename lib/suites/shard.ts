@@ -52,7 +52,7 @@ export function takeShard(
   return { runs, shard: { index, count, of: digestOf([count, String(times), ...all, ...division]) } };
 }
 
-/** Tells how many rounds of a plan the first `shards` shards make together. */
+/** Returns the total number of a plan's rounds that are assigned to the first `shards` shards. */
 type Share = (plan: number, shards: number) => number;
 
 /** Assigns the runs to the shards in turn (round robin). */

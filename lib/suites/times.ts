@@ -37,7 +37,7 @@ type Entry = v.InferOutput<typeof entry>;
 /** The record forgets the oldest entries beyond this number, such as those of renamed tests. */
 const MOST_ENTRIES = 10_000;
 
-/** A feature test of the real node takes about this long, plus the same time for each node. */
+/** A feature test on real nodes takes about this long, plus this long again for each node. */
 const STEPS_MS = 30_000;
 
 export interface Times {
@@ -110,8 +110,8 @@ export function longestFirst(runs: readonly PreparedRun[], times: Times): readon
 }
 
 /**
- * Guesses a run's length. For steps it uses the number of nodes, because their plan's duration is only a generous
- * timeout.
+ * Guesses a run's length. For a plan with steps it uses the number of nodes, because such a plan's duration is only a
+ * generous timeout.
  */
 function guessedMs(plan: Plan): number {
   return hasSteps(plan) ? Math.min(plan.durationMs, STEPS_MS * (1 + plan.topology.nodes.length)) : plan.durationMs;

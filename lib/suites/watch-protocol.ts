@@ -35,7 +35,7 @@ export interface Round {
   /** @param programs the nodes' programs that flags and variables name */
   begin(places: readonly string[], programs: readonly string[]): void;
   leavesOut(file: string): boolean;
-  /** Notes what a file imports until the result is disposed of. */
+  /** Records the imports of a file. Recording stops when the result is disposed of. */
   loading(file: string): Disposable;
   /** @param program the nodes' program, if it is a known file */
   started(run: PreparedRun, program: string | undefined): void;

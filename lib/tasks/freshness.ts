@@ -146,8 +146,8 @@ export async function freshnessOf(prepared: PreparedTask, runner: TaskRunner): P
 }
 
 /**
- * Returns the options that affect a task's outputs. Options that are declared secret don't. One that only looks secret
- * does, because `token` may mean a currency.
+ * Returns the options that affect a task's outputs, which excludes those that are declared secret. An option whose name
+ * only looks secret is included, because `token` may mean a currency.
  */
 export function countedOptions({ task, given, code }: PreparedTask): Readonly<Record<string, string>> {
   const counted: Record<string, string> = {};

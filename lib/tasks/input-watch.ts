@@ -62,8 +62,8 @@ function furtherInput({ inputs, given }: PreparedTask, known: ReadonlySet<string
   try {
     return inputs().files.find((file) => !known.has(file) && !isBookkeeping(file, relative(given.folder, file)));
   } catch {
-    // Ignore errors, because a folder may vanish while it is listed. The comparison after the task reports lasting
-    // ones.
+    // Ignore errors, because a folder may vanish while it is listed. If an error persists, the comparison after the
+    // task reports it.
     return undefined;
   }
 }

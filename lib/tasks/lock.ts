@@ -108,8 +108,8 @@ async function take(path: string, own: string): Promise<string | null> {
 }
 
 /**
- * Removes a dead owner's lock. Renaming it first reveals whether another process has taken it over in between; that
- * lock is put back.
+ * Removes a dead owner's lock. It renames the lock first, to see whether another process has acquired it in the
+ * meantime. If so, it puts the lock back.
  */
 async function removeDead(path: string, owner: string, own: string): Promise<void> {
   const aside = `${path}.${own}`;

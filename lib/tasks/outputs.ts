@@ -75,8 +75,8 @@ export interface Origin {
   /** The digest of the inputs. */
   readonly inputs: string;
   /**
-   * The paths that can change without changing the inputs' digest, each with the strings by which outputs may mention
-   * it.
+   * The paths that can change without changing the inputs' digest. Each path maps to the strings that may stand for it
+   * in the outputs.
    */
   readonly places: ReadonlyMap<string, readonly string[]>;
   /** The records of the builds whose outputs are being replaced. */
@@ -123,7 +123,10 @@ function partOf(temporaryOutput: string): string {
   return dirname(dirname(temporaryOutput));
 }
 
-/** Returns true if the paths that a build's files mention lead to its outputs. They don't once the project has moved. */
+/**
+ * Returns true if the temporary paths that a build's files mention still lead to its outputs. Moving the project breaks
+ * these links.
+ */
 export function hasAliases({ aliases }: Build, outputs: Outputs): boolean {
   return Object.entries(aliases).every(([name, alias]) =>
     attempt(() => realpathSync(alias) === realpathSync(outputs[name] ?? "")),
@@ -170,7 +173,8 @@ async function place(task: string, outputs: Outputs, made: string, path: string)
     if (!entry.isDirectory()) return await rename(made, path);
     const version = await claimName(task, outputs, path);
     await rename(made, version);
-    // Make the new link in the temporary folder, so that a kill leaves only files that the task's record lists.
+    // Create the new link in the temporary folder, so that a killed process leaves behind only files that the task's
+    // record lists.
     await linkAtomically(basename(version), path, dirname(made));
   } catch (error) {
     throw error instanceof CodedError ? error : writeError(path, error, "task");
@@ -196,8 +200,8 @@ function recordedName(outputs: Outputs, path: string): string {
 }
 
 /**
- * Finds the hidden folders of builds by earlier versions. Their records don't list those folders, and identify them
- * only by an alias or by an output's digest.
+ * Finds the hidden folders that earlier versions of nomos-run made. The records of those versions don't list the
+ * folders, so this identifies them by an alias or by an output's digest.
  */
 async function hiddenOfOlder(builds: readonly Build[], outputs: Outputs): Promise<readonly string[]> {
   const folders: string[] = [];

@@ -27,7 +27,10 @@ export interface PreparedTask {
   readonly task: Task;
   readonly asked: boolean;
   readonly given: TaskGiven;
-  /** Lists the inputs with absolute paths. A pattern may match other files each time, as after an earlier task. */
+  /**
+   * Lists the inputs with absolute paths. A pattern may match different files on each call, for example once an earlier
+   * task has run.
+   */
   inputs(): TaskInputs;
   /** A digest that changes whenever the task's code does. */
   readonly code: string;

@@ -42,7 +42,10 @@ export async function localFile({ folder }: TaskGiven, written: string, expected
 
 type Downloader = Pick<TaskContext, "env" | "download" | "note" | "scratch">;
 
-/** Downloads a file. Without a given SHA-256, a file of a GitHub release must have the one that GitHub lists for it. */
+/**
+ * Downloads a file and verifies its SHA-256. If none is given, a file of a GitHub release is verified against the
+ * SHA-256 that GitHub lists.
+ */
 export async function remoteFile(ctx: Downloader, url: string, path: string, sha256?: string): Promise<ReleaseFile> {
   const actual = await withToken(ctx, url, path, sha256);
   if (sha256 === undefined) verifyDigest(url, actual, await listedDigest(ctx, url));

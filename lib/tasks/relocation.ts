@@ -66,7 +66,8 @@ function movedTarget(link: string, own: Move, moves: readonly Move[]): string {
   const written = readlinkSync(link);
   const spelled = resolve(dirname(link), written);
   if (!isAbsolute(written) && isInside(spelled, own.from)) return written;
-  // Resolve links only if they lead into a temporary folder, because a link to another task's output changes later.
+  // Resolve a link only if it leads into a temporary folder. Other links may lead to another task's output, whose
+  // target changes with each build.
   const resolved = physicalPath(spelled);
   const isTemporary = (path: string) => moves.some(({ part }) => isInside(path, part));
   const target = !isTemporary(spelled) && isTemporary(resolved) ? resolved : spelled;

@@ -220,7 +220,7 @@ async function abandoned(signal: AbortSignal, clock: Clock): Promise<never> {
 
 function failure(thrown: unknown, task: string): CodedError {
   if (thrown instanceof CodedError) {
-    // The error of a command knows only the command, and a run may have several tasks.
+    // Add the task's name, because a command's error names only the command, and a run may have several tasks.
     const { code, message, hint, quoted, cause } = thrown;
     if (code !== "NR-HOST-COMMAND") return thrown;
     return new CodedError(code, `task ${task}: ${message}`, { ...(hint && { hint }), quoted, cause });

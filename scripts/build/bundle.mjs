@@ -10,9 +10,9 @@ import { leftOut, onlyMembers, wholeParts } from "./plugins.mjs";
 import { pageScript } from "./report-page.mjs";
 
 /**
- * The bundles that must each be a single file. A node changes V8's flags once it is loaded, after which V8 would reject
- * the compiled code of any other bundle. A worker thread is started from one text and can't load more. `--version`
- * needs little of the command line.
+ * The bundles that must each be a single file. The embedded node changes V8's flags after loading, and V8 would then
+ * reject the compiled code of any further bundle. A worker thread starts from one source text and can't load more.
+ * `--version` needs only a small part of the CLI's code.
  */
 const WHOLE = {
   node: "lib/nodes/embedded/io/main.ts",
@@ -34,8 +34,8 @@ const PLAN = "lib/cli/commands/plan.ts";
 const TOGETHER = { "start.js": COMMAND_LINE, "plan.js": PLAN, "run.js": `${UNPLANNED}:${UNPLANNED}` };
 
 /**
- * Packages, by part, that the command line imports statically but loads only on first use. They take long to load and
- * `plan` doesn't need them.
+ * The packages that the command line imports statically but loads only on first use, keyed by the name of their bundle.
+ * They take long to load and `plan` doesn't need them.
  */
 const LAZY_PACKAGES = {
   undici: "undici",

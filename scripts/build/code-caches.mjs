@@ -39,7 +39,8 @@ const load = linkParts({ together, compiled, builtin, url: import.meta.url });
 
 const code = await load(commandLine).main(["plan", scenario, "--seed", "0"]);
 if (code !== 0) throw new Error(`planning ${scenario} ended with ${code}`);
-// Loading the other parts runs more functions of these ones, and each would slow the start of `plan`.
+// Cache the parts that `plan` used before loading the others. That loading compiles more functions in these parts, and
+// each extra function in the cache would slow the start of `plan`.
 const caches = new Map([...ran].map((name) => [name, scripts.get(name)?.script.createCachedData()]));
 for (const name of texts) if (name !== entry) load(name);
 for (const [name, { script }] of scripts) writeFileSync(`${name}.cache`, caches.get(name) ?? script.createCachedData());

@@ -8,8 +8,8 @@ export const TOP_PAGES = ["README.md", "CHANGELOG.md", "SECURITY.md"];
 
 const FOLDERS = ["docs", "scenarios", "examples", "assets/schemas"];
 /**
- * The folders that the built-in manual omits: the pages for contributors, which need a checkout, and the hidden folders
- * and packages that trying an example leaves behind.
+ * The folders that the built-in manual omits. The pages for contributors need a checkout. Hidden folders and
+ * `node_modules` are left over from running the examples.
  */
 const NOT_FOR_USERS = /^(\..*|node_modules|contributing)$/;
 

@@ -1,4 +1,4 @@
-/** Part of the executable and of its build: links the program's parts. */
+/** Links the program's bundles. Both the executable and its build use this file. */
 
 /** Starts the specifier of a module that is loaded on first use. `#NAME` at its end selects one export as the module. */
 export const LAZY = "lazy:";

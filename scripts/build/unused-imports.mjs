@@ -92,7 +92,8 @@ const planning = [...loaded.keys()];
 const bundled = (/** @type {Module} */ { imports }) => imports.filter((path) => !apart.includes(path));
 const atStart = reached([commandLine], bundled);
 const imported = reached([plan], bundled);
-// All modules have run by now. While an unused one runs, it may call a used one, whose imports must then be ready.
+// All modules have been evaluated by now. An unused module may call a used one while it loads, so the imports that such
+// a call uses must be loaded too.
 const needed = reached([...planning, ...atStart], ({ used }) => used);
 const unused = [...imported]
   .filter((path) => needed.has(path))

@@ -54,7 +54,7 @@ function listedMembers({ name, members }: Declaration): readonly Member[] {
   );
 }
 
-/** Returns the types that the methods' arguments name, directly or through other such types, in alphabetical order. */
+/** Returns the types that the methods' parameters refer to, directly or indirectly, in alphabetical order. */
 export function optionTypesOf(methods: readonly Item[]): readonly Declaration[] {
   const known = new Set(publicDeclarations());
   const inParts = PARTS.flatMap(({ names }) => names.match(/\b[A-Z]\w+/g) ?? []);

@@ -109,7 +109,10 @@ export const EXPLAINED: Readonly<Record<string, string>> = {
 /** The options that the page of the API lists in full. Options that are in neither list are left to editors. */
 export const LISTED_TYPES: readonly string[] = ["SettingsOptions", "WaitOptions"];
 
-/** Types that few users need, that are results, or that only repeat flags. Only editors describe them. */
+/**
+ * The types that the manual omits, because few users need them, they are results, or they only repeat flags. Users see
+ * their comments only in an editor.
+ */
 export const UNLISTED_TYPES: readonly string[] = [
   ...["Expect", "FeatureTable", "FeatureWorld", "Prometheus", "ServiceContext", "Task", "Transport", "WorkloadBuilder"],
   ...["FormerDefaults", "NodeRef", "SavedState", "PeerOffer", "TargetChoice", "Wallet", "WrittenPlan", "ServiceState"],

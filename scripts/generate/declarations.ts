@@ -13,7 +13,7 @@ export interface Member {
   readonly comment: string;
 }
 
-/** A class, interface, type, function or constant at the top of a file. */
+/** A top-level class, interface, type, function or constant. */
 export interface Declaration extends Member {
   /** Path from the root. */
   readonly file: string;

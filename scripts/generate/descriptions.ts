@@ -49,7 +49,10 @@ function describe({ oneOf = [] }: JsonSchema, key: string, texts: ReadonlyMap<st
   }
 }
 
-/** Returns the comments with this indentation, by the name that `line` captures in the line after each. */
+/**
+ * Returns the comments with this indentation, keyed by name. The pattern `line` captures the name from the line after
+ * each comment.
+ */
 function commentsIn(source: string, line: string, indent: string): ReadonlyMap<string, string> {
   const found = source.matchAll(new RegExp(`^${indent}${COMMENT}${line}`, "gm"));
   return new Map([...found].map(([, comment = "", name = ""]) => [name, oneLine(comment)]));

@@ -1,6 +1,6 @@
 /**
- * Loads the test files in its arguments into one process. `node --test --test-isolation=none` does that too, but passes
- * a file that throws after it has declared a test.
+ * Loads the test files in its arguments into one process. `node --test --test-isolation=none` does that too, but it
+ * reports success for a file that throws after declaring a test.
  */
 import { pathToFileURL } from "node:url";
 

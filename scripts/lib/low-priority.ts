@@ -4,7 +4,10 @@ import { setPriority } from "node:os";
 import { isMainThread } from "node:worker_threads";
 import { systemCode } from "../../lib/core/errors.ts";
 
-/** This niceness gives a tenth of the CPU share of each other busy process, so limits in real time must be loose. */
+/**
+ * At this niceness, a test gets a tenth as much CPU time as any other busy process, so its real-time limits must be
+ * generous.
+ */
 const NICE = 10;
 /** Linux may share the CPU equally among sessions, whatever their processes' priority. Each test has its own session. */
 const SESSION_PRIORITY = "/proc/self/autogroup";

@@ -64,8 +64,8 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
   const withoutBrowser = withComponent.filter((file) => !usesBrowser(file));
   const containersLast = [...withoutBrowser.filter((file) => !usesEngine(file)), ...withoutBrowser.filter(usesEngine)];
   const longSlots = inFolders(files, "long-slots");
-  // Split the long tests into several groups. At low priority, half of them would come close to one process's time
-  // limit.
+  // Split the long tests into several groups. At low priority, a group with half of these tests would come close to the
+  // time limit of a process.
   const longGroups = (runsAll ? 4 : 2) * processors;
   return {
     inCluster: clusterPhases(all.filter(({ component }) => component === "k8s")),

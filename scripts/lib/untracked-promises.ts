@@ -1,6 +1,7 @@
 /**
- * Stops Node's test runner from tracking each promise, which takes two fifths of a simulation's time. An uncaught error
- * may then fail the whole process instead of its test. `node --test FILE` names the test.
+ * Stops Node's test runner from tracking each promise, because that tracking takes two fifths of a simulation's time.
+ * An uncaught error may then fail the whole process instead of its test. Run `node --test FILE` to find out which test
+ * threw.
  */
 import hooks from "node:async_hooks";
 

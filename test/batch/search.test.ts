@@ -20,7 +20,7 @@ export default scenario("own").topologyWith((t) => t.validators(3)).withRunDurat
 }
 
 test(
-  "explore finds a planted bug, saves a shrunk scenario and runs it first next time, and bisect calls that scenario's failure bad",
+  "explore finds a planted bug, saves a shrunk scenario and runs it first next time, and bisect reports BAD when that scenario fails",
   MAIN_PATH,
   async (t) => {
     const cwd = scratch(t);

@@ -16,7 +16,7 @@ import { cleanListed, deputiesOf, nothingLeft, runIdBelow } from "./kill-series.
  */
 const LONGEST_LIFE_MS = 3_500;
 const LONGEST_STARVED_MS = 8_000;
-/** Longest time for a guardian with little processor time to remove what its runner left. */
+/** Time limit for a CPU-starved guardian to clean up after its runner. */
 const SWEEP_MS = 20_000;
 
 /** Number of nodes in a run whose nodes remove the markers by which nomos-run finds their processes. */

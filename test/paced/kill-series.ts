@@ -11,7 +11,7 @@ import { Stopwatch } from "../support/stopwatch.ts";
 
 /** Longest time before a run is killed: it covers the boot and the first seconds of traffic. */
 const LONGEST_LIFE_MS = 3_500;
-/** Longest time for the guardian to remove what its runner left, without the machine's delays. */
+/** Time limit for the guardian to clean up after its runner, not counting the machine's delays. */
 const SWEEP_MS = 5_000;
 /** Timeout for the cleanup, including the machine's delays. */
 const LONGEST_SWEEP_MS = 60_000;

@@ -87,7 +87,7 @@ test("an invalid node variable is refused, and a simulation warns that its nodes
   assert.match(await ends(t, cwd, 64, ["plan", "wrong.scenario.ts"]), /wrong\.scenario\.ts:2.*the value of A/s);
 });
 
-test("plan hides a secret that the scenario gives, even if the environment has another one of that name", async (t) => {
+test("plan hides a secret that the scenario sets, even if the environment has a variable of that name with another value", async (t) => {
   const cwd = scratch(t);
   const source = `import { scenario } from "nomos-run";
 export default scenario("p").topologyWith((t) => t.validators(3)).nodeEnv({ API_TOKEN: "${SECRET}" }).build();`;

@@ -12,7 +12,7 @@ const HEALTHY = `import { scenario } from "nomos-run";
 export default scenario("calm").topologyWith((t) => t.validators(3))${SMALL}.build();`;
 const QUICK = ["--seed", "1", "--jobs", "1", "--shrink-budget", "0s"];
 
-test("after a search, latest means the search's HTML report for the report command, and the search's failed run for other commands", async (t) => {
+test("after a search, 'report latest' selects the search's HTML report, and other commands given 'latest' select the search's failed run", async (t) => {
   const cwd = scratch(t);
   const say = (...words: string[]) => nomosRun(t, words, { cwd });
   writeFileSync(join(cwd, "calm.scenario.ts"), HEALTHY);

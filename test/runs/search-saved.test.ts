@@ -16,7 +16,10 @@ const planWith = (calls = "", pace = '.slotDuration("250ms").securityParam(4)') 
 const failsIf = (condition: string) => `.withExpectation({ name: "bug", dependsOnPace: false, judge: ({ plan }) =>
   ({ outcome: ${condition} ? "failed" : "passed", summary: "", figures: {}, limits: {}, findings: [] }) })`;
 
-/** Prepares a folder with one finding, which a search with these flags has saved. Its searches make no trials. */
+/**
+ * Prepares a folder with one finding, as if a search with these flags had saved it. The returned `explore` runs no
+ * trials.
+ */
 function withFinding(t: TestContext, flags: string, plan: string, searched = planWith()) {
   const cwd = scratch(t);
   const memory = { "nomos-run": "coverage 1", subjects: {}, findings: { "bug.scenario.ts": { bug: "bug" } } };

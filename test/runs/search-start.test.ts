@@ -5,7 +5,9 @@ import { Exploration } from "../../lib/search/explore/exploring.ts";
 import { exploreResult } from "../../lib/search/explore/results.ts";
 import { openSearch } from "../support/search-session.ts";
 
-/** Searches nodes that all stall from a slot on. Their network forms only if one makes a block before that slot. */
+/**
+ * Runs a search on nodes that all stall at `fromSlot`. The network forms only if a node makes a block before that slot.
+ */
 async function searched(t: TestContext, fromSlot: number) {
   const written = scenario("stalling")
     .topologyWith((nodes) => {

@@ -1,6 +1,6 @@
 /**
- * Judging, diagnosis and reporting must cost time and memory only per event, however large the numbers in the events
- * are.
+ * The time and memory for judging, diagnosis and reporting must depend only on the number of events, not on how large
+ * the numbers in them are.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -75,7 +75,7 @@ test("a time skip is refused if it would finalise blocks that conflict with a st
   assertPassed(run);
 });
 
-test("during a partition, the control API's skip to a payment's finality ignores cut-off nodes, but its wait is refused and names them", async () => {
+test("during a partition, the control call 'skip' reaches a payment's finality without the cut-off nodes, but the call 'wait' is refused and names them", async () => {
   const run = await simulateControl({ nodes: 5 }, async ({ call, errorOf }) => {
     await call("partition", { targets: "validator-4" });
     const { transaction } = await call("pay", PAYMENT);

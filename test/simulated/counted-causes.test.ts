@@ -175,7 +175,7 @@ test(
   },
 );
 
-test("the plan warns about latency limits that no healthy network keeps, and about no others", SLOW, () => {
+test("the plan warns only about latency limits that no healthy network can meet", SLOW, () => {
   const registry = registryOf([createSimulationDeployer({})]);
   const warnings = (limit: (builder: Builder) => Builder) => {
     const builder = scenario("tight")

@@ -90,7 +90,7 @@ test("a power cut of all nodes removes the newest blocks from the chain", async 
   assert.ok(before && after && after.height < before.height, `from ${before?.height} to ${after?.height}`);
 });
 
-test("a power cut that begins while its node boots loses the blocks that the node then syncs", async () => {
+test("a power cut that begins while its node boots discards the blocks that the node syncs after the boot", async () => {
   const cut = { targets: node, loses: "2s", for: "2s" } as const;
   await passed(network((c) => c.powerCut({ ...cut, at: "6s" }).powerCut({ ...cut, at: "10.42s" })));
 });

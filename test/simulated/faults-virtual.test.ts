@@ -260,7 +260,8 @@ test(
     const run = await runVirtually(written(losses, 4 * count + 30), { seed: "slight", memo });
     const seen = run.events.flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
     assert.equal(seen.length, count, run.why);
-    // Each fault must be confirmed by lost probes, because only a simulation could count dropped messages instead.
+    // Lost probes must confirm each fault. A count of dropped messages isn't enough, because only a simulation has that
+    // count.
     assert.deepEqual(
       seen.filter((one) => !one.endsWith("probes were lost")),
       [],

@@ -121,7 +121,7 @@ test("a run warns if a node never forwards a step's payment to its peers", async
 });
 
 test(
-  "a node that leads in too few slots fails, even if no single gap between its blocks is long enough",
+  "a node that makes blocks in too few of the slots that it won fails, even if no single gap between its blocks is too long",
   SLOW,
   async () => {
     const rare = SELFTEST_CASES.find(({ name }) => name === "lead-rarely") ?? assert.fail("no such case");

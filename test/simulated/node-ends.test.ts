@@ -30,7 +30,7 @@ test(
     assert.match(run.report.why, /^no-unexpected-exit: validator-2 stopped answering without a fault/);
     assert.match(judged(run, "no-unexpected-exit")?.findings[0] ?? "", /for good/);
     const { slots, expectedBlocks } = judged(run, "liveness")?.figures ?? {};
-    // The first slots are left out, in which nodes had only just started.
+    // The expected count omits the first slots, because the nodes had only just started then.
     assert.ok(Number(expectedBlocks) >= 0.9 * (Number(slots) - 2), `${expectedBlocks} blocks in ${slots} slots`);
   },
 );

@@ -77,7 +77,10 @@ test("reward claims are reported as untested if none succeeds although rewards a
   const blocks = run.events.filter((event) => event.type === "block.seen");
   const epoch = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
   const short = { ...run.plan, consensus: { ...run.plan.consensus, k: 1 }, chain: { epoch } };
-  /** Judges one claim after each of the latest blocks, leaving out the last `before` blocks. */
+  /**
+   * Judges one claim per answer, placed after consecutive blocks. The last claim comes `before` blocks before the
+   * chain's end.
+   */
   const outcome = (plan: Plan, before: number, answers: readonly object[]) => {
     const claims = answers.map((answer, n) => {
       const { node, t, seq } = must(blocks.at(n - before - answers.length), "a block");
@@ -179,7 +182,7 @@ test("a node's exit is blamed on the request that got no answer, unless a fault 
   assert.deepEqual([excused.outcome, excused.figures["excused"]], ["passed", 1]);
 });
 
-test("a node's exit that the run expected from an odd request is attributed to that request, even if the node first responded normally", async () => {
+test("an expected exit of a node is attributed to the odd request that caused it, even if the node first answered that request normally", async () => {
   const written = scenario("late-exit")
     .topologyWith((t) => t.validators(1))
     .oddRequestsWith((requests) => requests);

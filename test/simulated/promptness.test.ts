@@ -84,7 +84,7 @@ test("the promptness check names a node that makes a block before it is online, 
   assert.equal(found({ plan, events: joined("validator-1") }), undefined, "a node counts the test peer too");
 });
 
-test("after it reconnects, a node may lack its neighbour's pending transaction only if a burst of traffic can have filled its mempool", async () => {
+test("a reconnected node may lack its neighbour's pending transaction only if a burst of traffic could have filled the mempool", async () => {
   const cut = network()
     .enableNodeControl()
     .chaosWith((chaos) => chaos.partition({ at: "5s", for: "6s", targets: "validator-1" }));

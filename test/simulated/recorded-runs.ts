@@ -98,8 +98,8 @@ export const benched = simulated("benched", (written) =>
 );
 
 /**
- * The run without traffic, with one node's metric samples replaced by Prometheus results: 5 from 10 s to 20 s,
- * otherwise 1.
+ * The run without traffic, with one node's metric samples replaced by Prometheus results. The value is 5 between 10 s
+ * and 20 s, and 1 at other times.
  */
 export const queried = once(async () => {
   const { plan, events } = await quiet();

@@ -26,7 +26,7 @@ test("two nodes that share a key sign competing blocks on both sides of a partit
   );
 });
 
-test("the forecast counts a stake that two nodes share once, and expects longer forks from their competing blocks", () => {
+test("the forecast counts a stake only once if two nodes share it, and expects longer forks from their competing blocks", () => {
   const firstSeen = (written: ScenarioBuilder) =>
     resolved(written.topologyWith((t) => t.tieBreak("first-seen").activeSlotCoeff(0.2)).withRunDuration("5m")).forecast;
   const [alone, twins] = [firstSeen(network(3)), firstSeen(shared(network(4)))];

@@ -30,7 +30,7 @@ test("a fault is skipped while an earlier one is still stopping its node", async
   );
 });
 
-test("a node that can't serve the tip that it has just reported contradicts itself, unless blocks have become final in between", async () => {
+test("a contradiction is recorded if a node can't serve the tip that it has just reported, unless blocks have become final in between", async () => {
   const written = scenario("pruned")
     .topologyWith((t) => t.validators(1).securityParam(3))
     .withRunDuration("30s")

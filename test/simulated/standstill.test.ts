@@ -38,7 +38,7 @@ test("a simulation in a busy loop can still be interrupted", async () => {
   assert.equal(report.verdict, "interrupted");
 });
 
-test("a simulation yields to the event loop even while its events advance time without waking any code", async () => {
+test("a simulation yields to the event loop even while its events only advance time and resume no waiting code", async () => {
   const clock = new VirtualClock();
   const { promise, resolve } = Promise.withResolvers<void>();
   const tick = () => clock.at(clock.now() + 1, tick);

@@ -41,7 +41,7 @@ async function runWith(way: Partial<Expectation>) {
 }
 
 for (const [name, way] of Object.entries(WAYS)) {
-  test(`a check whose ${name} may still fail but never passes, and a threshold on its metrics doesn't pass either`, async () => {
+  test(`a check never passes if its ${name}, although it can still fail, and a threshold on its metrics doesn't pass either`, async () => {
     const { report, again } = await runWith(way);
     for (const { expectations } of [report, again()]) {
       const open = expectations.filter(({ outcome }) => outcome === "failed" || outcome === "inconclusive");

@@ -108,7 +108,7 @@ test("an upgraded node that rejects blocks is excused only if the host machine s
   assert.deepEqual([20_000, 600_000].map(outcomeWith), ["failed", "inconclusive"]);
 });
 
-test("builds that have exchanged blocks aren't incompatible if a node hears nothing after a quick restart", async () => {
+test("builds that have exchanged blocks still count as compatible if a node receives no blocks after a quick restart", async () => {
   const network = mesh()
     .program("old")
     .program("new", { patch: { mempoolCapacity: 100 }, nodes: ["validator-0", "validator-2"] });
@@ -130,7 +130,7 @@ test("builds that have exchanged blocks aren't incompatible if a node hears noth
   assert.deepEqual([0, 15_000].map(outcomeIfDownFor), ["passed", "failed"]);
 });
 
-test("the quick restart of an upgrade doesn't excuse a build that accepts some blocks and then no more", async () => {
+test("a build that accepts some blocks after an upgrade and then stops isn't excused by the upgrade's quick restart", async () => {
   const written = two()
     .enableNodeControl()
     .chaosWith((chaos) => chaos.upgrade({ at: "30s", to: "new", targets: "validator-1" }));
@@ -142,7 +142,7 @@ test("the quick restart of an upgrade doesn't excuse a build that accepts some b
   assert.match(compatibility.judge({ ...evidenceOf(run), events }, options).summary, /^new \S+ doesn't accept/);
 });
 
-test("a build that gets another build's blocks with transactions only by a later download is incompatible", async () => {
+test("a build is incompatible if another build's non-empty blocks reach it only by a later download, not by gossip", async () => {
   const network = mesh()
     .program("old")
     .program("new", { patch: { mempoolCapacity: 100 }, nodes: ["validator-0", "validator-1"] });
@@ -156,7 +156,8 @@ test("a build that gets another build's blocks with transactions only by a later
         ? { ...event, t: event.t + 5_000 }
         : event,
     );
-    // Real nodes get this long to rejoin after a fault. The start of a run needs no such time.
+    // `rejoinMs` is the time that real nodes get to rejoin after a fault. The check must not grant that time at the
+    // start of a run.
     return compatibility.judge({ ...evidenceOf(run), events }, { minAccepted: 1, maxMissed: 7, rejoinMs: 63_000 });
   };
   assert.equal(judgedWithLate().outcome, "passed");

@@ -14,7 +14,7 @@ const three = (misbehave?: Json) =>
     if (misbehave) t.nodeConfigPatch(2, { misbehave });
   });
 
-test("with allowQuorumLoss, a majority stops and returns, and a node that has lost blocks still fails", async () => {
+test("with allowQuorumLoss, a run may stop and restart a majority of nodes, and still fails if a node has lost blocks", async () => {
   const stopping = (misbehave?: Json) =>
     three(misbehave)
       .enableNodeControl()

@@ -22,12 +22,12 @@ const IS_AVAILABLE: Readonly<Record<Need, () => boolean>> = {
   minutes: () => true,
 };
 
-/** Puts the node and its checkout where the guides say that their reader has them. */
+/** Puts the node and its checkout at the paths that the guides assume. */
 function provideFiles(cwd: string, has: readonly Need[]): void {
   if (has.includes("node")) {
     symlinkSync(NODE, join(cwd, "logos-blockchain-node"));
-    // Each wrapper script has its name in a shell comment. That gives the two different checksums, so that they count
-    // as two builds.
+    // Each wrapper script contains its own name in a shell comment. The scripts therefore have different checksums, and
+    // count as two builds.
     for (const name of ["node-old", "node-new"]) {
       writeFileSync(join(cwd, name), `#!/bin/bash\n# ${name}\nexec ${quote(NODE)} "$@"\n`, { mode: 0o755 });
     }
@@ -66,7 +66,8 @@ for (const page of GUIDES.filter((page) => needsOf(page).length > 0)) {
   test(`all commands of ${page} work as printed`, async (t) => {
     const has = needsOf(page).filter((need) => IS_AVAILABLE[need]());
     const lacking = needsOf(page).filter((need) => !has.includes(need));
-    // The other blocks of the page still run, but the page must not look fully tested.
+    // Report the page's code blocks that can't run here as a skipped test, so that the page doesn't look fully tested.
+    // Its other blocks still run.
     if (lacking.length > 0) await t.test(`the blocks that need ${lacking.join(", ")}`, { skip: true });
     if (has.length === 0) return t.skip();
     const cwd = scratch(t);

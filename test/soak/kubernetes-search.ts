@@ -114,7 +114,7 @@ test("shrunk: a finding with custom code from an in-cluster search runs on this 
   for (const { runId } of [first, next]) await assertGone(runId);
 });
 
-test("themes: Ctrl-C ends a search in the cluster, whose results don't replace a file that the user wrote meanwhile", async (t) => {
+test("themes: Ctrl-C ends an in-cluster search, and the search's results don't replace a file that the user wrote meanwhile", async (t) => {
   const cwd = scratch(t);
   const { child, prints, finished, runId } = await inCluster(t, cwd, ["--seed", "1", "--budget", "1h"], 2);
   const coverage = join(cwd, "nomos-findings/coverage.json");

@@ -28,7 +28,10 @@ const CHANGES = {
   "field /cryptarchia/events/blocks/stream slot": "GET /cryptarchia/events/blocks/stream",
 };
 
-/** The stand-in can't run other shipped steps. It lacks Blend messages, rewards, a fee market and a stored mempool. */
+/**
+ * The shipped step scenarios that the stand-in can run. The others need Blend messages, rewards, a fee market or a
+ * stored mempool.
+ */
 const STEPS = [
   "block-ranges",
   "delayed-genesis",

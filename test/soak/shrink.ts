@@ -59,7 +59,7 @@ test("shrinking doesn't lose a failure on local processes that occurs only in ev
 });
 
 for (const seed of ["s2", "s3", "s4"]) {
-  test(`a failure that one pause in five causes shrinks to one pause, from the seed ${seed}`, async (t) => {
+  test(`a failure that follows only one pause in five shrinks to a single pause, with the seed ${seed}`, async (t) => {
     const cwd = scratch(t);
     const calls = `
   .chaosWith((chaos) => chaos.pause({ at: "10s", every: "25s", for: "8s", targets: "validator-1" }))

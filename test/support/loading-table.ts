@@ -155,7 +155,7 @@ export default ${planNamed('f(1) === 1 ? "good" : "bad"')};`,
   },
 };
 
-/** `FOLDER` stands for the case's folder. */
+/** A case that must be refused. In its texts, `FOLDER` stands for the case's folder. */
 export interface Refusal {
   readonly files: Files;
   readonly written?: string;

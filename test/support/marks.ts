@@ -1,4 +1,6 @@
-/** Options by which a test says when it runs, as in `test(title, SLOW, body)`. Its folder says how it runs. */
+/**
+ * Test options that decide when a test runs, as in `test(title, SLOW, body)`. The test's folder decides how it runs.
+ */
 
 /** `scripts/test` sets this variable to the marks that it leaves out, separated by commas. */
 export const LEFT_OUT_MARKS = "TEST_MARKS_LEFT_OUT";

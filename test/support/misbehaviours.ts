@@ -5,7 +5,7 @@ import { type SimulatedRun, simulate } from "./simulate.ts";
 /** The node that misbehaves: a leaf of the star, so that the others still reach each other. */
 export const CULPRIT = "validator-1";
 
-/** Returns the README's five nodes with its only expectation. */
+/** Returns the README's scenario: five nodes and one expectation. */
 export function fiveNodes(): ScenarioBuilder {
   return scenario("misbehaviour")
     .topologyWith((t) => t.networkStar().validators(3).executors(2))

@@ -13,7 +13,10 @@ import { PEER } from "../../lib/nodes/peer/calls.ts";
 import { delimited, field } from "../stand-in/network/quic.ts";
 import { start } from "./program.ts";
 
-/** Listens on the loopback. Its first connection becomes a link that announces these names. */
+/**
+ * Listens on the loopback, and announces these topic and protocol names to the first client. That connection becomes
+ * `link`.
+ */
 export function listeningPeer(
   t: TestContext,
   { blocks = "/chain/cryptarchia/1.0.0", downloads = "/chain/chain_sync/1.0.0" } = {},
@@ -38,7 +41,7 @@ export function listeningPeer(
   return { contact: { protocol: "libp2p", host, port: server.port() }, link: accept() };
 }
 
-/** Starts the test peer's process of a program, and returns a function that calls it. */
+/** Starts `program` as the test peer's process, and returns a function that calls that process. */
 export async function startPeerProcess(t: TestContext, cwd: string, program: readonly [string, ...string[]]) {
   start(t, [PEER.command], { cwd, program, env: { [PEER.tokenVariable]: "token" } });
   const port = await waitFor({

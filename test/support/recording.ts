@@ -56,7 +56,7 @@ export function optionsOf<Schema extends v.GenericSchema>(
 
 /** Writes recorded events, with their numbers and times. */
 export class Recording {
-  /** Completes events as the reader does, so that a test can leave out what their sentences say. */
+  /** Completes events as the event reader does, so that a test can omit the fields that follow from an event's text. */
   readonly #migration = new Migration();
   readonly events: RunEvent[] = [];
   readonly plan: Plan;

@@ -1,4 +1,4 @@
-/** Saves a text in the encodings of editors, shells and spreadsheets, by their names for them. */
+/** Functions that encode a text as editors, shells and spreadsheets save it, keyed by the name of the encoding. */
 export const SAVED_AS: Readonly<Record<string, (text: string) => Uint8Array>> = {
   "UTF-8 with a byte-order mark": (text) => Buffer.from(`\ufeff${text}`),
   "UTF-16LE with a byte-order mark": (text) => Buffer.from(`\ufeff${text}`, "utf16le"),

@@ -3,7 +3,10 @@ import { systemClock } from "../../lib/host/machine/system-clock.ts";
 
 /** Pause between two readings, in ms. */
 const READ_MS = 20;
-/** Longest time between two readings that counts. If more has passed, the machine or this process stood still. */
+/**
+ * The longest interval between two readings that still counts. A longer one means that the machine or this process
+ * stalled.
+ */
 const MOST_MS = 100;
 
 /**

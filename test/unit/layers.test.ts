@@ -105,7 +105,8 @@ test("a layer imports only from itself, earlier layers and its own packages", ()
 
 /** The only imports that may form a cycle. They may import only types. */
 const BACK_REFERENCES = [
-  // The public API is recursive: a scenario's builder returns these builders, and their `apply()` returns it.
+  // The public API is recursive: a scenario's builder returns these builders, and their `apply()` returns the
+  // scenario's builder.
   { from: /^lib\/scenario\/builder\/(topology|workload-builder)\.ts$/, to: "./scenario.ts" },
 ];
 

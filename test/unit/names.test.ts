@@ -14,7 +14,9 @@ const NAMES: ReadonlySet<unknown> = new Set([
   ...[BUILT_IN_WORKLOADS, deployers, nodeKinds].flatMap((parts) => [...parts.keys()]),
   ATTACHED,
 ]);
-/** Words such as `stop` also name other things. So only a comparison with one of these subjects counts. */
+/**
+ * Words such as `stop` also name other things. So a comparison counts only if its other operand matches this pattern.
+ */
 const SUBJECT = /(kind|deployer|backend|workload|expectation|piece|fault)(\??\.?name)?$/i;
 
 const sources = new Map(

@@ -129,7 +129,10 @@ export const bisectCommand: CommandDetail = {
   },
 };
 
-/** Repeats a file until a run is bad or has an error, `needed` runs have passed, or more than that are undecided. */
+/**
+ * Repeats a file until `needed` runs have passed. Stops early if a run is bad or has an error, or if more than `needed`
+ * runs are undecided.
+ */
 async function repeat(
   job: Omit<Extract<Job, { type: "file" }>, "round">,
   { needed, jobs, isBad }: { readonly needed: number; readonly jobs: number; isBad(trial: Trial): boolean },

@@ -74,7 +74,7 @@ function lookUp(path: string, all: readonly File[], isCopy: boolean): { files: r
   const [only, ...others] = all.filter(([own]) => `/${own}`.toLowerCase().endsWith(`/${path.toLowerCase()}`));
   if (only && others.length === 0) return { files: [only], file: only };
   const name = shortName(path.replace(/\/$/, ""));
-  // Today's pages and folders come before former pages: `scenarios` is both a folder and a former page.
+  // Current pages and folders take precedence over former pages: `scenarios` is both a folder and a former page.
   const exists = all.some(([own]) => shortName(own) === name || own.startsWith(`${name}/`));
   const wanted = exists ? name : (successorOf(name) ?? name);
   const named = all.find(([own]) => shortName(own).toLowerCase() === wanted.toLowerCase());
@@ -140,7 +140,7 @@ function pointerTo(hit: Hit): Pointer {
   return { title: hit.headings.join(": "), excerpt: hit.excerpt, command: `docs ${addressOf(hit)}` };
 }
 
-/** Points to the examples and schemas whose name has just the words of the question. */
+/** Finds the examples and schemas whose file name consists of exactly the question's words. */
 function filesAbout(question: string, all: readonly File[]): Pointer[] {
   const wordsOf = (text: string) => termsOf(text.replace(/[-_]|\..*/g, " ")).join(" ");
   const asked = wordsOf(question);

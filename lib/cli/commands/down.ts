@@ -43,7 +43,8 @@ export const downCommand: CommandDetail = {
     // There may be nothing left to remove, because nodes on the fast clock end together with their runner.
     const what = removalText(removal) ?? (wasHeld ? "its runner removed it" : null);
     context.output.write(`${runId}: ${what ?? "nothing was up"}${made}\n`);
-    // If nothing was up, name the other networks that are: the user may mean the one that this run was attached to.
+    // If nothing was up, list the other networks that are still up. The user may mean the network that this run was
+    // attached to.
     const beside = what === null && folder !== null ? keptBeside(folder) : [];
     for (const other of beside)
       context.output.write(`${other} is still up; take it down with: nomos-run down ${other}\n`);

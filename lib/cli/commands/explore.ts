@@ -129,8 +129,8 @@ export const exploreCommand: CommandDetail = {
 };
 
 /**
- * Removes an earlier pass, so that it isn't taken for the result of a search that ends with an error. Earlier findings
- * stay, so that a typo loses none.
+ * Removes the pages of an earlier search that passed, so that they aren't taken for the result if this search ends with
+ * an error. Earlier findings stay, so that a mistyped command deletes none.
  */
 function forgetSuccess(args: Arguments, context: CliContext): void {
   unlessRefused(() => {

@@ -125,7 +125,7 @@ async function writePipeline({ file, template, beside }: Pipeline, scenarios: st
     return (await writeNew(path, content)) ? `wrote ${shown}\n` : `kept  ${shown}, which already existed\n`;
   };
   const textOf = (name: string) => attempt(() => readFileSync(join(root, name), "utf8"));
-  // A pipeline that was kept may belong to another folder of scenarios.
+  // An existing pipeline file is kept, but it may run only another folder of scenarios.
   const gap = () => {
     const command = missingCommand([file, beside?.file ?? file].map(textOf).join("\n"), repository);
     return command ? `      it doesn't name this folder; if it doesn't run these scenarios yet, add: ${command}\n` : "";

@@ -104,7 +104,10 @@ function lackingChecks({ customNodeKind, expectations, wallets }: Plan, registry
     .map(({ kind }) => kind);
 }
 
-/** Built-in expectations can compare placeholders as well as secrets, but custom code may need the values. */
+/**
+ * Returns true if a recheck needs the real secrets. Placeholders are enough for built-in expectations, but custom code
+ * may need the values.
+ */
 function needsSecrets({ expectations }: Plan, events: readonly RunEvent[]): boolean {
   const own = expectations.filter(({ custom }) => custom);
   return own.length > 0 && hiddenVariables([own, events.filter(({ type }) => type === "observation")]).length > 0;

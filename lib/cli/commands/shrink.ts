@@ -78,8 +78,8 @@ export const shrinkCommand: CommandDetail = {
     const plan = withProofs(stored, readProofs(args) ?? (stored.proofs === "real" ? "real" : undefined));
     const path = savedPath(args, plan.name, context);
     const wanted = { folder, lock, subject: "parts of the plan are", place: args.value("scenario") };
-    // Check that the run had a scenario file at all: a run of `demo` has pod settings, which usually come from one, but
-    // no file.
+    // Check that the run had a scenario file at all. Pod settings usually come from such a file, but a run of `demo`
+    // has them without one.
     const hasFile =
       lock.environment.scenario !== undefined || [...plan.workloads, ...plan.expectations].some(({ custom }) => custom);
     const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, context)).scenario : null;

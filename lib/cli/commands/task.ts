@@ -121,8 +121,8 @@ export const taskCommand: CommandDetail = {
 };
 
 /**
- * Loads the tasks. Their files may change settings in the environment, because this command reads those only
- * afterwards.
+ * Loads the tasks. Task files may change settings in the environment, because this command reads the settings only
+ * after loading.
  */
 async function tasksOf(file: string | undefined, context: CliContext) {
   const load = () => guarded(file ?? TASKS_FILE, context, (loading) => knownTasks(file, context.folder, loading));

@@ -73,7 +73,7 @@ export interface Hit extends Section {
   readonly excerpt: string;
 }
 
-/** A name that is written as in the question counts this many times as much as a word. */
+/** An exact match of a name from the question weighs this many times as much as an ordinary word. */
 const NAME_WEIGHT = 3;
 
 function weightOfTerm(term: string): number {
@@ -90,7 +90,7 @@ export function searchSections(sections: readonly Section[], question: string, m
   });
   const documents = sections.map(({ page, headings, lines }, id) => {
     const text = withoutLinks(lines.join("\n"));
-    // A plain word is a name too where the manual writes it as code, as it does with a command.
+    // A plain word, such as a command, also counts as a name in sections that format it as code.
     const isCode = text.includes(`\`${question}\``) || text.includes(`\`${question} `);
     const weight = weightOfPage(page) * (isCode ? NAME_WEIGHT : 1);
     return { id, title: headings[0], heading: headings.at(-1), text, weight };

@@ -6,7 +6,7 @@ import { STOP_WORDS, SYNONYMS, stemOf } from "./question-words.ts";
 const WORD = /[\p{L}\p{N}]+/gu;
 /** Matches a flag, or words that hyphens or underscores join, as in a variable or an error code. */
 const NAME = /(?<![\w-])--[a-z][\w-]*|[a-z\d]+(?:[-_][a-z\d]+)+/gi;
-/** Shorter terms begin too many other words, and differ from too many by one letter. */
+/** The minimum length of a term for prefix and typo matching. Shorter terms would match too many other words. */
 export const SHORTEST_INEXACT = 5;
 
 /** Returns true for the term of a whole name, such as `--node-bin`. */
@@ -25,8 +25,8 @@ export function termsOf(text: string): string[] {
 }
 
 /**
- * Replaces each word of a question that the manual lacks. A word that the manual writes as two becomes those two, and a
- * word with one typo becomes the manual's most frequent word of that kind.
+ * Corrects the question's words that aren't in the manual. Splits a word if the manual writes it as two. Replaces a
+ * word that has one typo with the most frequent matching word in the manual.
  */
 export function corrected(question: string, manual: string): string {
   const text = manual.toLowerCase();

@@ -34,9 +34,12 @@ export function variablesOf({ env }: Pick<CliContext, "env">): CommandVariables 
 
 class CommandVariables {
   readonly #env: Variables;
-  /** The file whose changes are in the environment now, and the command's own variables. */
+  /** The file whose changes are in the environment now, and the command's variables from before those changes. */
   #entered: { readonly file: FileVariables; readonly own: Variables } | undefined;
-  /** Node runs a package only once, so its changes are made again for each later file that imports it. */
+  /**
+   * Node runs a package's top-level code only once, so its changes are replayed for each later file that imports the
+   * package.
+   */
   #changes: Change[] = [];
   /** What the variables were before the code of the project file changed them. */
   #beforeProject: Variables = {};

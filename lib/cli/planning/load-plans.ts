@@ -35,7 +35,7 @@ import { acceptMarkedEnvFiles } from "./env-files.ts";
 import { variablesOf } from "./file-variables.ts";
 import { adoptScenarioSecrets } from "./node-env-flag.ts";
 
-/** The command names a file that takes longer than this to load. */
+/** The command warns about a file that takes longer than this to load. */
 const SLOW_LOAD_SECONDS = 5;
 /** A loading file may wait this long for timers that don't keep the process alive, as with `AbortSignal.timeout`. */
 const IDLE_GRACE_MS = 3_000;
@@ -76,7 +76,10 @@ function asScenario<T>(written: string, context: CliContext, loadWith: (options:
   return variablesOf(context).load(() => guarded(written, context, loadWith), written);
 }
 
-/** Runs a load of the user's files, and names the file if its code ends the program, fails later or takes long. */
+/**
+ * Loads a user's file. Reports the file by name if its code exits the process, throws an uncaught error or is slow to
+ * load.
+ */
 export async function guarded<T>(
   written: string,
   context: CliContext,
@@ -189,7 +192,10 @@ interface Target {
   readonly isInFolder: boolean;
 }
 
-/** A callback for each item that is left out when a folder is run. */
+/**
+ * Returns the scenario files of a folder. Any other argument is returned unchanged; if it is invalid, loading it
+ * reports the error.
+ */
 export type Leave = (one: LeftOut) => void;
 
 /** Returns the scenario files of a folder. Anything else stays as it is, and loading it says what is wrong with it. */

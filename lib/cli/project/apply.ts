@@ -113,8 +113,8 @@ export function applyProject(
     (isWhole || key === "out" || (flags.includes("config") ? ENTRIES[key].about === "command" : key === "retireBug")) &&
     // Only suites take the project's reporters, so that `up` doesn't overwrite a suite's results.
     (key !== "reporter" || flags.includes("last-failed")) &&
-    // A child process of `--jobs` gets these options from its parent. If it read them again, no flag could turn
-    // `keepOnFailure` off.
+    // A child process of `--jobs` gets these options from its parent. If the child read them from the project file
+    // again, no flag could turn `keepOnFailure` off.
     (context.env[IS_CHILD] === undefined || ENTRIES[key].about !== "command") &&
     (isSuite || ENTRIES[key].about !== "choice");
   const offered = defaultsOf(layers, project, near).filter((one) => applies(one) && !isBeaten(one, args, context.env));
@@ -124,7 +124,7 @@ export function applyProject(
     key === "retireBug" ||
     taken.includes(name !== undefined && PROGRAM_FLAGS.includes(flag) ? "programs" : key);
   // Apply `nodeTemplate` only together with a source checkout. CI jobs that use executables share the project file, and
-  // would refuse it.
+  // would refuse that option.
   const hasCheckout = args.has("node-source") || offered.some((one) => one.key === "nodeSource" && isTaken(one));
   const defaults = offered.filter((one) => isTaken(one) && (hasCheckout || one.key !== "nodeTemplate"));
   const left = offered.filter((one) => !isTaken(one) && ENTRIES[one.key].about === "plan").map(({ key }) => key);

@@ -42,7 +42,8 @@ export async function targetsNow(target: string, origin: Origin, context: CliCon
   // unchanged file.
   if (isUnchanged && (twins === 1 || file.endsWith(".feature"))) return [target];
   const named = tests.filter(({ name }) => name === origin.name && hasLastingName(origin));
-  // Match by title only if no test with this title is gone. Otherwise the remaining ones may be those that passed.
+  // Match by title only if the file still has as many tests with this title. Otherwise the failed test may be gone, and
+  // only tests that passed would match.
   const alike = titled.length >= twins ? mostAlike(origin, titled, (test) => test) : [];
   const found = new Set([...named, ...alike]);
   if (found.size > 0) return [...found].map(({ name }) => (name === origin.name ? target : `${file}#${name}`));

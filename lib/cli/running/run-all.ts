@@ -150,7 +150,8 @@ export async function runAll(
     .filter((one) => existsSync(join(one, COUNTS_FOLDER)));
   if (counted.length > 0 && context.env[IS_CHILD] === undefined && !interrupts.second.aborted)
     await (await import("./line-counts.ts")).reportLines(counted, settings.out, screen, context);
-  // Throw the error for its exit code, unless a run has failed: that verdict is worse, and decides the exit code.
+  // Throw the error so that it sets the exit code. But if a run has failed, that verdict is worse and sets the exit
+  // code instead.
   if (failure && result.verdict !== "failed") throw failure.reason;
   if (failure) context.errors.write(renderError(failure.reason, { debug: settings.debug }));
   server?.finish();
@@ -271,7 +272,10 @@ function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Ca
   };
 }
 
-/** Returns the command that repeats a run. The arguments in `again` lack --in-cluster, because the Job gets them too. */
+/**
+ * Returns the command that repeats a run. Adds --in-cluster, which `again` omits because the Job gets the same
+ * arguments.
+ */
 function commandOf({ again }: PreparedRun, { settings, context }: Call): string {
   return commandLine(settings.inCluster ? [...again, "--in-cluster"] : again, context.env);
 }
@@ -334,7 +338,8 @@ async function runHere(run: PreparedRun, call: Call, marking: Marking): Promise<
 }
 
 /**
- * Makes a run with its file's variables. The run's changes affect neither other files nor the printed rerun command.
+ * Executes a run with its file's environment variables. The run's changes to them affect neither other files nor the
+ * printed rerun command.
  */
 async function withVariables<T>(run: PreparedRun, context: CliContext, work: () => Promise<T>): Promise<T> {
   const variables = variablesOf(context);

@@ -99,7 +99,7 @@ function oneScreen({ details, verdict, why, bugs, heading, rows }: Content, scre
     bugList(bugs, screen),
     `${wrap(heading, screen.columns(), "")}\n${rowsText(rows, screen)}`,
   ].filter(Boolean);
-  // No bug may be left out to save rows, so repeat the verdict if the list pushes it off the screen.
+  // The list of bugs is never shortened, so repeat the verdict at the end if the list pushes it off the screen.
   const isTall = heightOf(blocks.join("\n").trimEnd().split("\n"), screen.columns()) > SCREEN_ROWS;
   const all = [...(isVerbose() ? details() : []), ...blocks, isTall && blocks[0]];
   return `\n${all.filter(Boolean).join("\n")}`;
@@ -140,7 +140,10 @@ function ofNewBuild(result: ExploreResult, comparison: Outcome): ExploreResult {
   return { ...result, failures: result.failures.filter(counts), differences: ofWording(result.differences), leads: [] };
 }
 
-/** Keeps the differences in the log's words. They leave checks untested even if the old build has them too. */
+/**
+ * Keeps only the differences in the wording of the node's log. They leave checks untested even if the old build has
+ * them too.
+ */
 function ofWording(differences: ExploreResult["differences"]): ExploreResult["differences"] {
   return Object.fromEntries(Object.entries(differences).filter(([name]) => isOfWording(name)));
 }

@@ -55,7 +55,10 @@ export function pageText(search: JoinedSearch, folder: string, options: Omit<Pag
   return searchHtml(search, { ...options, linkTo });
 }
 
-/** Trials get no report, because nearly all of them are deleted. So this writes those that the page links to. */
+/**
+ * Writes reports for the runs that the page links to. Trials don't write their own reports, because nearly all trials
+ * are deleted.
+ */
 async function writeReports(search: JoinedSearch, warn?: (text: string) => void): Promise<void> {
   const entries = search.comparison?.entries ?? [];
   for (const shown of [...findingsOf(search).map(({ folder }) => folder), ...entries.map(({ path }) => path)]) {

@@ -161,7 +161,10 @@ export interface Pace {
   readonly launcher?: WorkerLauncher;
 }
 
-/** A simulation fills a CPU. Nodes in real time mostly wait for the next slot, so a CPU carries several networks. */
+/**
+ * Returns how many runs to make at a time. A simulation uses a whole CPU. Nodes in real time mostly wait for the next
+ * slot, so several networks can share a CPU.
+ */
 export function readPace(args: Arguments, plan: Plan, proofMs?: number, clock: SearchClock = "real"): Pace {
   const asked = readJobCount(args) ?? "auto";
   const demand = demandOf(withClock(plan, clock === "real" ? "real" : "fast"), proofMs);

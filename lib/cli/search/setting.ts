@@ -54,7 +54,7 @@ export async function openSetting(setting: Setting, context: CliContext) {
     const tests = await loadTarget(file, true, loadingContext(args, context), () => undefined);
     return tests.map(({ name }) => name).filter((name) => name !== "default");
   };
-  // The variables of the searched scenario count for all its trials, also in workers that don't load it.
+  // The variables of the searched scenario apply to all its trials, even in workers that don't load the scenario.
   const variables = variablesOf(context);
   variables.share();
   const original = setting.original === null ? null : await load(setting.original);

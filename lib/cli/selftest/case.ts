@@ -6,7 +6,10 @@ import type { ScenarioBuilder } from "../../scenario/builder/scenario.ts";
 export interface Catch {
   /** The expectation that must fail. */
   readonly expectation: string;
-  /** Patterns that its judgement must match: the misbehaving nodes, or what they did if they can't be identified. */
+  /**
+   * Patterns that the expectation's judgement must match. They name the misbehaving nodes, or describe the misbehaviour
+   * if the nodes can't be identified.
+   */
   readonly names: readonly RegExp[];
 }
 

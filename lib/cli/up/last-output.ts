@@ -15,7 +15,9 @@ import { findTool } from "../../host/programs/find-tool.ts";
 const KEPT_BYTES = 16_384;
 const KEPT_LINES = 20;
 const LINE_LENGTH = 300;
-/** A process that has left the run can hold a pipe open for ever. */
+/**
+ * How long to wait for the last output. A process that has escaped the run's clean-up could hold a pipe open for ever.
+ */
 const DRAIN_MS = 2_000;
 
 export class LastOutput {
@@ -44,7 +46,7 @@ export class LastOutput {
     do await pause(systemClock, DRAIN_MS, drained.signal);
     while (!drained.signal.aborted && open.some((reader) => !reader.closed && reader.isPaused()));
     for (const reader of open) reader.destroy();
-    // Drop a first line that was cut, because it could begin with the end of a secret.
+    // Drop the first line if its start was cut off, because it could begin with the rest of a secret.
     const lines = stripVTControlCharacters(this.#kept.toString())
       .split(/[\r\n]+/)
       .slice(this.#isCut ? 1 : 0);

@@ -73,7 +73,10 @@ export class UserCommand {
     this.#name = basename(request.words[0] ?? "");
   }
 
-  /** Returns the plan in which the command drives a network, judged by the scenario's expectations that suit any run. */
+  /**
+   * Returns a plan in which the command drives the network. The plan keeps only those of the scenario's expectations
+   * that suit any run.
+   */
   driving(network: ResolvedPlan, { workloads, expectations }: Plan, kind: NodeKind, registry: Registry): ResolvedPlan {
     // Check now that the command's program exists, unless one of the plan's tasks may still build it.
     if (!network.plan.setup) this.#program();
@@ -95,7 +98,10 @@ export class UserCommand {
     return { ...network, plan: whole, customs, digest: digestOf(whole), forecast: forecast(plan, kind, registry) };
   }
 
-  /** Ends the command on an interrupt. Returns a signal that aborts the run later: a clean-up may need the nodes. */
+  /**
+   * Ends the command on an interrupt. Returns a signal that aborts the run only after the command has exited, because
+   * the command's clean-up may need the nodes.
+   */
   endsBefore(interrupt: AbortSignal): AbortSignal {
     const later = new AbortController();
     interrupt.addEventListener("abort", () => {

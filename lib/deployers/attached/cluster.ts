@@ -77,8 +77,8 @@ interface Member extends AttachedNode {
   /** Who paused the node: this run, or another caller of the control API. This run records its own pauses elsewhere. */
   pausedBy: "run" | "call" | null;
   /**
-   * The number of the node's latest start that has since exited, as reported by the process that runs the network.
-   * Absent until first queried.
+   * The start number of the node's last process that exited, as reported by the network's runner. Absent until first
+   * queried.
    */
   endedStart?: number;
   /** Number of starts. A node that responds again after an outage counts as restarted. */

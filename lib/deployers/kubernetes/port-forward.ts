@@ -4,7 +4,9 @@ import { WebSocketHandler } from "@kubernetes/client-node/dist/web-socket-handle
 import type { KubeApi } from "./client/api.ts";
 import { objectPath } from "./client/resources.ts";
 
-/** The first byte of each WebSocket message is its channel. This channel carries data, and the other one errors. */
+/**
+ * The first byte of each WebSocket message is its channel. This channel carries data; the other channel carries errors.
+ */
 const DATA_CHANNEL = 0;
 /** The first message of each channel holds the number of the port. */
 const PORT_BYTES = 2;

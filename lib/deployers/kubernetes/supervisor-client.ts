@@ -102,8 +102,8 @@ export class SupervisorClient {
 
   /** Streams output and state changes until the signal aborts. After a disconnect, resumes where it left off. */
   async follow(receive: (output: Buffer, state: ProgramState) => Promise<void>, signal: AbortSignal): Promise<void> {
-    // Until the program starts, only silence on this stream can show that a firewall blocks the pod. After that,
-    // requests to the program show it.
+    // Until the program starts, a silent stream is the only sign that a firewall blocks the pod. Afterwards, requests
+    // to the program reveal the firewall.
     const started = new AbortController();
     let heard = 0;
     const isSilent = () => {

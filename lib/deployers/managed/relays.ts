@@ -5,13 +5,16 @@ import type { FilteredPeer } from "../../model/backend/cluster.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
 import { isService } from "../../model/service.ts";
 
-/** The jobs that the relays, which are proxies between nodes, have in a run. */
+/** What the relays (proxies between nodes) are used for in a run. */
 export interface RelayTasks {
   /** True if the relays carry all packets between nodes, and so inject all link faults. */
   readonly links: boolean;
   /** True if the relays serve each node its own time. */
   readonly clocks: boolean;
-  /** Set if relays carry the connections of services and custom nodes. Maps the host of each to that of its relay. */
+  /**
+   * Set if relays carry the connections of services and custom nodes. Maps the host of a service or node to its relay's
+   * host.
+   */
   readonly gateOf?: ((host: string) => string) | undefined;
 }
 

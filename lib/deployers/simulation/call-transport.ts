@@ -31,7 +31,10 @@ export function createCallTransport(node: string, servers: SimulatedServers, clo
     for (const call of calls) call.interrupted();
   });
 
-  /** Sends a request. This works like `withDeadline`, whose abort signals would cost more than the request itself. */
+  /**
+   * Sends a request with a timeout. Doesn't use `withDeadline`, because its abort signals would cost more than the
+   * request itself.
+   */
   async function send<T>(request: NodeRequest, read: (handled: Handled) => T | Promise<T>): Promise<T> {
     const { method, path, timeoutMs, signal } = request;
     signal?.throwIfAborted();

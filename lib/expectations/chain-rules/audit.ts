@@ -169,7 +169,10 @@ export class Auditor {
     return [];
   }
 
-  /** Requests the final blocks in the slots after a block's parent, up to its own. Only that block may be returned. */
+  /**
+   * Requests the final blocks from the slot after a block's parent up to the block's own slot. The node may return only
+   * that block.
+   */
   async #finalBySlot(
     node: RunningNode,
     { lib }: ChainInfo,
@@ -247,7 +250,7 @@ type Call = CallOptions & { readonly signal: AbortSignal };
 
 /** One audit reads the gas use of at most this many blocks. A long existing chain is read over several audits. */
 const MOST_PRICED = 20;
-/** Each audit asks for the prices of this many blocks, so that nodes which are audited in turn have some in common. */
+/** Each audit asks for the prices of this many blocks, so that consecutive audits of different nodes overlap. */
 const SHARED_PRICES = 3;
 
 /** At the end, each node is asked for at most this many of its final blocks. */

@@ -112,7 +112,10 @@ function missesOf(facts: Facts): readonly Misses[] {
   });
 }
 
-/** Returns true if nothing could have kept a provider's proof out of the blocks of the epoch in which it is due. */
+/**
+ * Returns true if nothing could have prevented the inclusion of a provider's proof during the epoch in which the proof
+ * is due.
+ */
 function isCalm(facts: Facts, span: Span, due: number, inChain: ReadonlySet<string>): boolean {
   const { ofTip } = epochsOf(facts);
   const { kept = [], lost = [] } = Object.groupBy(

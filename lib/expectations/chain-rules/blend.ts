@@ -129,8 +129,8 @@ function atLeast(facts: Facts, earlier: Sample | undefined, now: Sample): readon
 }
 
 /**
- * Returns the providers that are surely, and those that are perhaps, members of Blend in an epoch. The exact set is
- * unknown, because Blend chose it from a ledger state between two samples.
+ * Returns the certain members and the possible members of Blend in an epoch. The exact set is unknown, because Blend
+ * chose it from a ledger state between two samples.
  */
 function membersIn(epoch: number, earlier: readonly Standing[], now: readonly Standing[], blend: BlendSettings) {
   const active = (all: readonly Standing[]) =>

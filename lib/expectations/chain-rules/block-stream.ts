@@ -1,4 +1,7 @@
-/** The rules for a node's stream of new blocks. Each connection is judged alone, against its own node. */
+/**
+ * The rules for a node's stream of new blocks. Each connection is judged separately, by comparing it with the node that
+ * serves it.
+ */
 
 import { bytesToHex } from "../../core/bytes.ts";
 import { blake2b256 } from "../../model/chain/blake2b.ts";
@@ -31,7 +34,7 @@ export function digestOf(txs: readonly TxHash[]): string {
 export function* newBlocksAreStreamed(facts: Facts): Iterable<Violation> {
   const { all } = facts;
   const streams = connectionsOf(facts, all("blocks.opened"), all("blocks.streamed"), all("blocks.closed"));
-  // Blame the stream for a tip that gets worse only if no node really moved to a worse chain.
+  // If a stream shows a move to a worse tip, blame the stream only if no node really moved to a worse chain.
   const choosesWell = streams.length > 0 && [...chainsImprove({ ...facts, tally: () => undefined })].length === 0;
   for (const stream of streams) {
     facts.tally(stream.lines.length);
@@ -44,7 +47,10 @@ export function* newBlocksAreStreamed(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** Returns the time until which a node's process had to answer requests. That ends when it is asked to stop. */
+/**
+ * Returns the time until which a node's process had to answer requests. The process needn't answer once it is asked to
+ * stop.
+ */
 function endOf({ all, events }: Facts, { node, start, ended }: Life): number {
   const stop = all("node.stopped").find((one) => one.node === node && one.start === start);
   const askedAt = stop ? stop.t - stop.ms : Infinity;

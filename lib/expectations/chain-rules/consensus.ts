@@ -137,7 +137,9 @@ export function* chainsImprove(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** Returns true if a node may have left more than k blocks. Its old branch can have grown between the two views. */
+/**
+ * Returns true if a node may have rolled back more than k blocks. Its old branch may have grown between the two views.
+ */
 function mayBeDeep(facts: Facts, before: View, after: View): boolean {
   const { blocks, plan, slots } = facts;
   const grown = [...blocks.values()]
@@ -170,8 +172,8 @@ export function keepsPlan({ protocol }: Facts, life: Life): boolean {
 }
 
 /**
- * Yields the pairs of a node's consecutive views, except across a silence of an attached node. Its operator may have
- * replaced its state meanwhile.
+ * Yields pairs of a node's consecutive views. Skips a pair if an attached node was unreachable in between, because its
+ * operator may have replaced its state.
  */
 function* steadyMoves(facts: Facts, life: Life): Iterable<readonly [View, View]> {
   const silences = facts.isAttached ? facts.all("node.reachable").filter(({ node }) => node === life.node) : [];

@@ -16,7 +16,10 @@ export interface Life {
   readonly node: string;
   readonly start: number;
   readonly views: View[];
-  /** The node's last earlier start that showed a chain. Set only if this start must continue from that state. */
+  /**
+   * The node's most recent earlier process that reported a chain. Set only if this process must continue from that
+   * state.
+   */
   readonly previous: Life | undefined;
   /** All periods in which the node was paused, including those in its earlier and later processes. */
   readonly pauses: readonly Span[];
@@ -132,7 +135,7 @@ export function runningMs({ pauses }: Life, { from, to }: Span): number {
   return paused.reduce((left, ms) => left - ms, to - from);
 }
 
-/** Returns the last view of an ended start that the node had time to store. */
+/** For a process that has ended, returns the last chain view that the node had time to write to disk. */
 export function lastStored(life: Life, storesWithinMs: number): View | undefined {
   if (!life.ended || life.isAltered) return undefined;
   const to = life.volatileFrom ?? life.ended.t;

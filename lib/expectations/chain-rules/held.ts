@@ -33,16 +33,16 @@ export function* leadersTakeWhatTheyHold(facts: Facts): Iterable<Violation> {
   const blocksWith = (tx: string) => places.get(tx)?.map(({ block }) => block) ?? [];
   for (const { tx, after, role, twinOf, what, n, t: madeAt } of all("operation.made")) {
     const [offer] = offers.get(tx) ?? [];
-    // Skip the valid counterpart of an invalid transaction: it can have the same id, which the node has already removed
-    // once.
+    // Skip the valid counterpart of an invalid transaction. Both can have the same id, and the node has already removed
+    // that id from its mempool once.
     if (role !== "valid" || twinOf || after === undefined || offer?.answer !== "accepted") continue;
     const { node } = offer;
     const next = proposals.get(node)?.find(({ at }) => at >= madeAt - SLACK_MS);
     const made = next && blocks.get(next.block);
     if (!next || !made || !hadRoom(facts, made)) continue;
     const atMs = next.at;
-    // Without a log of the node's proposals, it may have put the transaction into an earlier block that lost a tie
-    // unseen.
+    // Without a log of its proposals, the node may have put the transaction into an earlier block that lost a tie and
+    // that the run never saw.
     const mayHaveRival = ({ slot, t }: SeenEvent) => slot < made.slot && t >= madeAt - TIE_MS;
     if (!next.isLogged && [...blocks.values()].some(mayHaveRival)) continue;
     // A leader reads its mempool after its slot has begun, and before it logs its block.

@@ -59,7 +59,10 @@ export function* estimatesFollowBlocks(facts: Facts): Iterable<Violation> {
   }
 }
 
-/** Counts the slots with a block or an uncle in the counted part of an epoch. Returns null if some are unknown. */
+/**
+ * Counts the slots that have a block or an uncle, in the part of an epoch that the stake estimate uses. Returns null if
+ * some are unknown.
+ */
 function filledSlots(
   { blocks }: Facts,
   uncles: ReadonlyMap<string, readonly number[]>,

@@ -152,7 +152,7 @@ export function* chainMoves(facts: Facts): Iterable<Violation> {
 
 /**
  * Yields the times at which a node's chain grew. The runner sees growth late if it reads earlier blocks over a slow
- * path, or if a pod's answers are delayed. The times then come from the blocks' slots too.
+ * path, or if a pod's answers are delayed. In those cases, this also yields the start of each new block's slot.
  */
 function* growthsOf({ all, blocks, slots }: Facts, life: Life): Iterable<number> {
   const isInPod = all("node.started").some(({ node, machine }) => node === life.node && machine !== undefined);

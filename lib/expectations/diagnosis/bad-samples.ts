@@ -88,7 +88,7 @@ function causeOf(span: Span, nodes: readonly string[], suspects: History["faults
   const isAtItsTime = ({ inForce }: FaultHistory) => inForce !== null && touch(inForce, span);
   const fault = faultBehind(span, nodes, { faults: suspects }, 0) ?? suspects.find(isAtItsTime);
   if (fault) return blameFault(fault, span);
-  // If a fault took the node down but isn't to blame, don't blame the node either.
+  // Don't blame the node if any fault was active: even a fault that isn't to blame may have taken the node down.
   const trouble = history.faults.some(isAtItsTime) ? undefined : troubleOf(span, nodes, history);
   return trouble ?? blame("unknown", span.to);
 }
@@ -96,7 +96,10 @@ function causeOf(span: Span, nodes: readonly string[], suspects: History["faults
 /** A fault is blamed only if bad samples were this many times as frequent during it as outside all faults. */
 const STANDS_OUT = 2;
 
-/** Leaves out the faults in which one node's samples were no worse than usual, as when a limit is simply too tight. */
+/**
+ * Returns the faults during which one node's samples were clearly worse than usual. A limit that is simply too tight
+ * thus blames no fault.
+ */
 function faultsThatStandOut(
   samples: readonly (Span & { readonly isBad: boolean })[],
   { over }: MetricLimit,

@@ -40,8 +40,8 @@ export function faultBehind(
     if (!inForce || inForce.from > span.to || inForce.to < span.from) continue;
     if (harm.severity < HARMLESS || (harm.delayMs !== null && harm.delayMs < lateMs)) continue;
     const isActive = span.from <= harm.until;
-    // Once a fault is undone but its targets haven't recovered, it harms only them, and not the nodes whose paths it
-    // blocked.
+    // If a fault is undone but its targets haven't recovered, it harms only those targets. It no longer harms the nodes
+    // whose paths it blocked.
     const hit = isActive || fault.state === "healed" ? harm.nodes : fault.targets;
     if (!nodes.some((node) => hit.includes(node))) continue;
     const weight = harm.severity * (isActive ? 1 : AFTERMATH);
@@ -54,10 +54,10 @@ export function faultBehind(
 export function faultBehindLag({ name, lag }: NodeHistory, known: Known): FaultHistory | undefined {
   if (!lag) return undefined;
   const lasts = ({ inForce }: FaultHistory) => inForce && lag.to <= inForce.to + STALLED_SLOTS * known.slotMs;
-  // Look for a fault shortly before the lag began, because the missing block was made before the others were seen to
-  // have it.
+  // Look for a fault shortly before the lag began, because the missing block was made before the run saw it on the
+  // other nodes.
   const onset = { from: lag.from - known.slotMs / 2, to: lag.from };
-  // A third of the lag is enough delay to explain it, because fetching a block takes up to three messages.
+  // A delay of a third of the lag is enough to explain the lag, because fetching a block takes up to three messages.
   return faultBehind(onset, [name], { faults: known.faults.filter(lasts) }, (lag.to - lag.from) / 3);
 }
 
@@ -93,7 +93,10 @@ export function troubleOf(span: Span, names: readonly string[], known: Known, la
   return away && blame(away.absences.find(meets)?.cause === "clock" ? "ahead" : "away", span.from, away.name);
 }
 
-/** Finds why one of these nodes didn't answer the runner: a broken path through the cluster, or its own trouble. */
+/**
+ * Finds why one of these nodes didn't answer the runner: a broken path through the cluster, or a problem of the node
+ * itself.
+ */
 export function whyUnanswered(
   span: Span,
   names: readonly string[],
@@ -114,8 +117,8 @@ export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, k
   // Look one slot each way: the leader may have missed the previous block, or the next leader may have missed this one.
   const span = { from: from - known.slotMs, to: from + known.slotMs };
   const trouble = troubleOf(instant(from), [node], known, known.slotMs) ?? troubleOf(span, [node], known, known.slotMs);
-  // Blame the node's fork, not the fault, if the fault was already undone and only counts as active for lack of
-  // recovery.
+  // Blame the node's fork if the fault was already undone. Such a fault counts as active only because the network
+  // hasn't recovered.
   if (trouble?.fault && fork && fork.t <= from && !known.faults.some(isHarmed)) return blame("forked", from, node);
   if (trouble) return trouble;
   if (known.nodes.length === 1) {

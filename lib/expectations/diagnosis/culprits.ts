@@ -33,7 +33,7 @@ export interface Tally {
   readonly margin: Margin | null;
   /** A latency, lag or gap is counted as a problem above this value; null if the limit is on something else. */
   readonly above: number | null;
-  /** The value that a healthy network reaches, in ms, if even that value misses the limit; otherwise null. */
+  /** The latency of a healthy network in ms, if the limit is below that latency; otherwise null. */
   readonly healthyMs: number | null;
   /** The worst comes first. */
   readonly culprits: readonly Culprit[];
@@ -56,7 +56,7 @@ export interface RunCulprit extends Culprit {
 
 /**
  * Returns the culprits of the expectations that didn't pass, the worst first. The same node or fault appears once for
- * each expectation and topic. Whatever concerned a failed step comes first, and blameless causes such as chance last.
+ * each expectation and topic. The culprits of a failed step come first, and blameless causes such as chance come last.
  */
 export function runCulprits(
   expectations: readonly (Judged & { readonly expectation: string })[],
@@ -154,7 +154,8 @@ const LUCK = 3;
 /** Behaviour that a healthy node also shows now and then. */
 const CIRCUMSTANTIAL: ReadonlySet<Cause> = new Set(["dropped", "unheard", "slow"]);
 /**
- * Indirect evidence blames a node only if the node affected at least this share as many items as the worst cause did.
+ * Indirect evidence blames a node only if the node affected enough items: at least this fraction of the worst cause's
+ * count.
  */
 const TELLING = 0.1;
 

@@ -16,7 +16,7 @@ import { blockName, during, few } from "./words.ts";
 
 /** Something that held up a transaction or a blob. */
 export interface Delay {
-  /** The time that each cause took. */
+  /** The part of the delay that each cause accounts for. */
   readonly parts: readonly (Blame & { readonly ms: number })[];
   /** This is a function, because counting the causes of many transactions doesn't need the texts. */
   text(): string;
@@ -109,7 +109,7 @@ export function blobDelays(blob: BlobHistory, history: History): readonly Delay[
 export function whyUndispersed({ sentAt, intended, askedOf }: BlobHistory, until: number, history: History): Blame {
   const span = { from: sentAt ?? intended, to: until };
   const everyone = history.nodes.map(({ name }) => name);
-  // Half of the wait is enough delay to explain it, because dispersing a blob takes a round trip.
+  // A delay of half the wait is enough to explain the wait, because dispersing a blob takes a round trip.
   const lateMs = (span.to - span.from) / 2;
   return (
     whyUnanswered(span, askedOf, history, lateMs) ??
@@ -189,8 +189,8 @@ function whyLeftOut(
   const madeAt = history.chainStart + next.slot * history.slotMs;
   if (next.transactions >= history.blockCapacity) return blame("full-blocks", madeAt);
   const leader = next.leader === null ? [] : [next.leader];
-  // Each further missed block adds a slot to the delay that a fault needs, so that a short delay isn't blamed for
-  // several.
+  // To be blamed, a fault must delay messages by one more slot for each further missed block. A short delay thus isn't
+  // blamed for several blocks.
   const lateMs = madeAt - t + (without.length - 1) * history.slotMs;
   const trouble =
     troubleOf(forwarding(t, history), [node], history, lateMs) ??

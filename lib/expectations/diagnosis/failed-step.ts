@@ -7,7 +7,10 @@ import type { History } from "./history.ts";
 import type { Victim } from "./victims.ts";
 import { few } from "./words.ts";
 
-/** Finds what affected the nodes of the failed step while it ran. A node that nothing affected is itself to blame. */
+/**
+ * Finds what affected the failed step's nodes while the step ran. If nothing affected a node, the node itself is to
+ * blame.
+ */
 export function stepTroubles(history: History): readonly Victim[] {
   const { failedStep: step } = history;
   if (!step) return [];

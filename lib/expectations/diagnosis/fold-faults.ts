@@ -93,7 +93,10 @@ const GAINS: Readonly<Partial<Record<Harm["effect"], (link: Link, before: Link |
   bandwidth: ({ bandwidthKbit = 0 }, before) => (bandwidthKbit === before?.bandwidthKbit ? 0 : bandwidthKbit),
 };
 
-/** Finds the first change in which links of the targets gained an effect. Returns their gains, keyed by `from>to`. */
+/**
+ * Finds the first link change that made an effect worse on the targets' links. Returns the increase for each link,
+ * keyed by `from>to`.
+ */
 function gained(
   states: readonly (readonly Link[])[],
   targets: readonly string[],
@@ -144,7 +147,10 @@ function harmOf(
   return { ...harm, severity: amount ** Math.min(...routes) };
 }
 
-/** Returns the nodes outside the group that has more than half of the stake. Without such a group, that is all. */
+/**
+ * Returns the nodes outside the group that has more than half of the stake. Returns all nodes if there is no such
+ * group.
+ */
 function apart(up: readonly PlannedNode[], cut: ReadonlySet<string>): readonly string[] {
   const half = stakeOf(up) / 2;
   return connectedGroups(up, cut)

@@ -87,8 +87,8 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       const stall = stalls.get(name);
       if (stall && overlap(stall, instant(start))) return [[name, "had stopped following the chain"]];
       if (leadingGaps?.some((one) => covers(one, start))) return [[name, "made no blocks"]];
-      // Don't call a node cut off just around an absence: the check `liveness` leaves out those slots, but the node
-      // could lead.
+      // Don't report a node as cut off within one slot of an absence. The check `liveness` leaves out those slots, but
+      // the node could lead in them.
       return alive.counts(slot, name) || absences.some((one) => overlap(one, around)) ? [] : [[name, "was cut off"]];
     });
     return new Map(away);

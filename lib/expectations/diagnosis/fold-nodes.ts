@@ -51,7 +51,8 @@ export function foldNodes(
 }
 
 /**
- * A node counts as forked only from this many blocks on its own branch. Ties put healthy nodes on shorter branches too.
+ * A node counts as forked only if its own branch has at least this many blocks. Ties can put healthy nodes on shorter
+ * branches.
  */
 const FORK_BLOCKS = 4;
 

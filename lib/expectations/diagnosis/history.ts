@@ -34,7 +34,7 @@ export interface History {
   readonly metrics?: readonly MetricHistory[];
 }
 
-/** A metric of the scenario's own code, or one of the nodes that a threshold limits. */
+/** A metric that the scenario's own code declares, or a node metric that has a threshold. */
 export interface MetricHistory {
   /** As thresholds write it, such as `reads.readMs`. */
   readonly name: string;
@@ -85,7 +85,7 @@ export interface NodeHistory {
   readonly programs?: readonly (ProgramBuild & { readonly t: number })[];
   readonly steps: readonly Step[];
   readonly absences: readonly Absence[];
-  /** Its unplanned exits and silences, and its false statements. */
+  /** The node's unplanned exits, unresponsive periods and false answers. */
   readonly offences: readonly { readonly t: number; readonly cause: Cause }[];
   /** Each change of the node's chain height or finalised height. */
   readonly heights: readonly (readonly [t: number, height: number, final: number | null])[];
@@ -178,7 +178,10 @@ export interface FaultHistory {
 /** A fault's effect on the network. */
 export interface Harm {
   readonly effect: FaultEffect;
-  /** The nodes that the fault took down, or whose paths to the majority of the stake all went through the fault. */
+  /**
+   * The nodes that the fault took down, or that could reach the majority of the stake only over links or nodes that it
+   * affected.
+   */
   readonly nodes: readonly string[];
   /** From 0 to 1: roughly the probability that it lost or held up a message of these nodes. */
   readonly severity: number;
@@ -199,7 +202,7 @@ export interface Gap extends Span {
   readonly blames: readonly Blame[];
 }
 
-/** A node's misbehaviour, although no fault affected it. */
+/** The ways in which a node can misbehave without any fault affecting it. */
 type NodeCause =
   | "away"
   | "ahead"

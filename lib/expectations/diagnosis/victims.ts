@@ -34,7 +34,7 @@ export interface Victim extends Blame {
   readonly size: number;
 }
 
-/** The causes that blame no node or fault, because every healthy network has them or they are unknown. */
+/** The causes that aren't blamed on any node or fault: the unknown cause, and those that every healthy network has. */
 export const BLAMELESS: ReadonlySet<Cause> = new Set(["chance", "slots", "fork", "unknown"]);
 
 /**
@@ -118,7 +118,7 @@ function mainCause(delays: readonly Delay[], excessMs = 0): Blame | undefined {
   return causes.find(({ cause, ms }) => !BLAMELESS.has(cause) && ms >= excessMs) ?? causes[0];
 }
 
-/** Returns the same text for blames of the same fault, the same node, or the same other cause. */
+/** Returns the key for grouping blames: the fault if there is one, else the node, else the cause. */
 export function keyOf({ cause, node, fault }: Blame): string {
   return fault ?? node ?? cause;
 }

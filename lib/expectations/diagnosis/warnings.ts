@@ -67,7 +67,7 @@ export function commonestWarnings(
   return all.flatMap(({ node, since, named, own, others }) => {
     const usual = (key: string) => linesIn(others.get(key)) / Math.max(1, nodes - 1);
     const unusual = [...own].filter(([key, kind]) => linesIn(kind) > UNUSUAL * usual(key));
-    // Of equally frequent warnings, the later one is more likely about the trouble than about the node's start.
+    // If warnings are equally frequent, prefer the later one. The earlier one is more likely about the node's start.
     const [first] = [...unusual, ...named]
       .map(([, kind]) => kind)
       .toReversed()

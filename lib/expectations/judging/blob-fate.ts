@@ -183,7 +183,7 @@ export function excusesOf({ events, plan }: Evidence, window: Window): ShareExcu
   return ({ startedAt, dispersed }, holder, t) => {
     if (startedAt === null || !dispersed) return true;
     const graceFrom = startedAt - GRACES.connect.ms;
-    // A node that was unresponsive during startup may lack only the shares that were sent right afterwards.
+    // If a node was unresponsive during startup, excuse only the missing shares that were sent right after startup.
     const settledAt = window.openedAt + GRACES.dial.ms;
     const from = startedAt < settledAt ? graceFrom : Math.max(graceFrom, settledAt);
     const to = dispersed.t + window.slotMs;

@@ -6,7 +6,7 @@ const COUNTS: Readonly<Record<string, readonly string[]>> = {
   "data-availability": ["planned", "sent", "dispersed", "included", "readBack"],
 };
 
-/** Returns true if a limit asks for an amount of traffic, which a lower rate might not reach. */
+/** Returns true if a limit requires a certain amount of traffic, so that a run at a lower rate might break it. */
 export function demandsLoad({ subject, op }: Pick<ThresholdLimit, "subject" | "op">): boolean {
   const read = readSubject(subject);
   if ("message" in read || read.kind !== "figure" || op.startsWith("<")) return false;

@@ -61,7 +61,7 @@ interface Sends<Send> {
   readonly judged: readonly Send[];
   /** The sends that could start on time, because they weren't due in an outage, and no fault held them up. */
   readonly paced: readonly Send[];
-  /** A fact for the summary, if any were left out. */
+  /** Notes for the summary on the sends that were left out, if there are any. */
   readonly facts: readonly string[];
 }
 

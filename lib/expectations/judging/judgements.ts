@@ -76,7 +76,9 @@ export function conclude(
   return { outcome: "inconclusive", summary: `${doubt}; ${facts}`, doubt };
 }
 
-/** Returns a function that completes a judgement with its outcome and summary. Facts may follow the reason. */
+/**
+ * Returns a function that adds an outcome and a summary to a judgement. The summary is the reason, then any `facts`.
+ */
 export function resultWith(rest: Omit<Judgement, "outcome" | "summary">) {
   return (outcome: Outcome, why: string, facts?: string): Judgement => ({
     ...summarise(outcome, facts === undefined ? [why] : [why, facts]),

@@ -51,7 +51,8 @@ export class KnownFaults {
   }
 
   /**
-   * Returns true if the plan treats a known bug as fixed. Such a fault fails the run, even if it is only a warning.
+   * Returns true if the plan treats a known bug as fixed. A finding of that bug then fails the run, even if the finding
+   * is only a warning.
    */
   isRetired({ id }: KnownFault): boolean {
     return this.#evidence.plan.retiredFaults?.includes(id) === true;
@@ -94,8 +95,8 @@ function buildOf({ version, treatedAs }: EventData<"build.found">, since: number
 }
 
 /**
- * Returns true if the table of known bugs suggests that a build has this bug. The table can't list every commit, so a
- * build from source is taken to have each bug that it isn't known to have fixed.
+ * Returns true if the table of known bugs suggests that a build has this bug. The table can't list every commit, so
+ * assume that a build from source has the bug unless it is known to have the fix.
  */
 export function isLikelyIn(fault: KnownFault, found: EventData<"build.found">): boolean {
   if (!fault.confirmedIn) return false;

@@ -51,8 +51,8 @@ interface Counted {
 }
 
 /**
- * Returns the violation for too many late cases. It gets the times of the one case that decides whether a busy machine
- * explains the excess.
+ * Returns the violation for too many late cases. The violation carries the times of one case, chosen so that a busy
+ * machine excuses it only if the unexplained cases stay within the limit.
  */
 export function tooMany(excuses: Excuses, { kind, text, cases, allowed }: Counted): Violation {
   return violation(kind, text, excuses.decisive(cases, allowed));

@@ -50,8 +50,8 @@ function fundedWallets({ genesis, accounts }: ChainLedger): EventData<"wallets.f
 }
 
 /**
- * Waits for an empty mempool. Returns the number of transactions left at the timeout. Some mempools drop useless
- * transactions only when their node leads a slot. For those, the result is null if the node hasn't led.
+ * Waits for an empty mempool, and returns the number of transactions left at the timeout. Some mempools drop useless
+ * transactions only when their node leads a slot. If such a node hasn't led by the timeout, the result is null.
  */
 async function emptied(ctx: RunContext, ledger: ChainLedger, node: RunningNode): Promise<number | null> {
   const { clock, feed, nodeKind, plan, signal } = ctx;

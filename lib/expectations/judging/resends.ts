@@ -35,7 +35,8 @@ export function missedBlocksFinder(evidence: Evidence, window: Window): (wait: W
   const unconnected = foldUnconnected(events, plan.topology.nodes);
   const isEmbedded = nodeKindHas(plan.nodeKind, "isEmbedded");
   const graceMs = (isEmbedded ? GRACES.embeddedGossip : GRACES.realGossip).ms;
-  // Ignore waits after a real node's restart: its peers may not hear it for minutes, which other rules report.
+  // Ignore waits after a real node's restart: its peers may not get its gossip for minutes, and other rules report
+  // that.
   const restarts = isEmbedded ? [] : timeline.of("stopped").filter(({ from }) => from > -Infinity);
   const forgetting = new Forgetting(events, chain, { evictsWhenLeading: !isEmbedded, reportsIncluded: isEmbedded });
   const leaders = new Set(foldProposals(events).keys());
@@ -86,7 +87,7 @@ function roomFinder({ events, plan }: Evidence, canonical: readonly SeenEvent[])
   const areAllSmall = plan.workloads.every(
     (one) => isWorkloadThat("pays")(one) || isWorkloadThat("injectsFaults")(one),
   );
-  // A block had room only if some other block has more transactions, because the nodes' limit may be lower than usual.
+  // Assume that the block with the most transactions was full, because the nodes' limit may be lower than usual.
   const mostTxs = largest(canonical.map(({ txs }) => txs.length));
   return ({ block, txs }) =>
     txs.length === 0 || (txs.length < mostTxs && (areAllSmall || (bytes.get(block) ?? Infinity) < ROOMY.bytes));

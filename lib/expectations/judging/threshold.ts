@@ -150,7 +150,10 @@ export function latencyPercent(figure: string): number | null | undefined {
   return whole === undefined ? null : Number(`${whole}.${rest}`);
 }
 
-/** Matches a percentile of a latency, or its maximum, which every expectation with that latency has as a metric. */
+/**
+ * Matches the metric name of a latency's percentile or maximum. Every expectation with that latency has a metric for
+ * the maximum.
+ */
 const LATENCY = /^(inclusion|arrival)(?:Max|P(\d\d)(\d*))Ms$/;
 
 /** Expectations by kind, with their metrics. */

@@ -6,7 +6,10 @@ import { violated } from "./lateness.ts";
 
 /** What a check of rules has examined and found. */
 export interface Examined {
-  /** Says what was examined, such as `86 blocks on 5 nodes were replayed`. It is the summary if no rule is broken. */
+  /**
+   * Says what was examined, such as `86 blocks on 5 nodes were replayed`. This text is the summary if no rule is
+   * broken.
+   */
   readonly facts: string;
   readonly figures: Judgement["figures"];
   /** The violations, worst first. Include every kind that a node shows, or a known bug could hide a new one. */

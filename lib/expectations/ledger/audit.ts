@@ -36,11 +36,11 @@ const TIMEOUT_MS = 5_000;
 const LAST_LOOK_MS = 8_000;
 /** A node gets this many slots to correct a doubtful answer. */
 const SECOND_VISIT_SLOTS = 2;
-/** A node is visited again if its tip moves during a visit, at most this often. */
+/** The maximum number of attempts to visit a node. A visit is repeated if the node's tip moves meanwhile. */
 const ATTEMPTS = 3;
 /** Between faults, the nodes are audited every this many blocks, or more often if k is small. */
 const BLOCKS_PER_LOOK = 5;
-/** One round during the run visits at most this many nodes in rotation, plus as many that a fault has hit. */
+/** Each periodic audit visits at most this many nodes in rotation, and at most this many more that a fault has hit. */
 const NODES_PER_LOOK = 8;
 /** The model keeps the states of this many blocks beyond k. */
 const SPARE_STATES = 64;
@@ -200,7 +200,8 @@ class Audit {
   }
 
   /**
-   * Asks the nodes that gave a server error again. A repeated error must not count as a node that just wasn't compared.
+   * Retries the nodes that gave a server error. A node that repeats its error must be reported for that, and not just
+   * as "not compared".
    */
   async #askAgain(signal: AbortSignal): Promise<void> {
     const { clock, plan, recorded = [] } = this.#ctx;

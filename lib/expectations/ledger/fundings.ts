@@ -12,7 +12,7 @@ const SPARE_SLOTS = 2;
 /** A payment that a node's wallet funded, with its time and the last tip that the node had reported. */
 export type Funded = Funding & { readonly t: number; readonly slot: number; readonly shownTip: HeaderId };
 
-/** Checks that the notes which a wallet chose could be spent at the tip that it named. */
+/** Checks that the notes which a wallet chose were spendable at the tip that the wallet named. */
 export function unusableNote(
   visit: Visit,
   { inputs }: Extract<Funding, { type: "chosen" }>,

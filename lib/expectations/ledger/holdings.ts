@@ -25,7 +25,7 @@ export async function compareHoldings(visit: Visit, account: Account): Promise<C
     return { subject: account.key, finding: findingOn(visit, "balance-outdated", text, older.block, fields) };
   }
   if (older && agrees(said, state, account)) return "equal";
-  // Ask again with an explicit tip. That also settles a first answer that names no tip, or a newer one.
+  // Ask again with an explicit tip. This also covers the case that the first answer named no tip, or a newer one.
   const again = await holdingsAt(visit, account, state);
   if (again === null) return null;
   if (!agrees(again, state, account)) return "differs";

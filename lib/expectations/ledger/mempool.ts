@@ -5,7 +5,7 @@ import { counted } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 
-/** The number of listed transactions whose status is asked for. */
+/** The number of pending transactions whose status the audit queries. */
 const SAMPLE = 4;
 
 /** Returns a node's pending transactions, and an unconfirmed difference if the node reports another count. */

@@ -6,7 +6,9 @@ import type { Replayed } from "./rules.ts";
 import { blockText } from "./state.ts";
 import { findingOn } from "./visit.ts";
 
-/** One kind of violation is recorded for this many nodes. A bug of the program shows on all of them alike. */
+/**
+ * Each kind of violation is recorded for at most this many nodes, because a bug in the program affects all nodes alike.
+ */
 const NODES_PER_KIND = 5;
 
 type Counts = Omit<EventData<"ledger.compared">, "nodes" | "unanswered" | "limits">;

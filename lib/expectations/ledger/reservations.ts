@@ -20,7 +20,7 @@ export type Reservation = Funding & {
   readonly headHeight: number;
 };
 
-/** Finds the notes that one start of a node has given to two payments. */
+/** Finds the notes that a node has given to two payments without restarting in between. */
 export class Reservations {
   readonly #reservedBlocks: number;
   readonly #report: (finding: Violation) => void;

@@ -1,6 +1,7 @@
 /**
- * The rules of the ledger, written for the judge alone. They share no code with the embedded node, because a shared
- * mistake would agree with itself. A block that breaks a rule is still applied, as the node that took it has done.
+ * The rules of the ledger, written only for judging. They share no code with the embedded node, because a mistake in
+ * shared code would go unnoticed. A block that breaks a rule is still applied, because the node that accepted it has
+ * applied it too.
  */
 
 import { type HeaderId, type NoteId, type NotePublicKey, type TxHash, ZERO_ID } from "../../model/chain/types.ts";

@@ -2,7 +2,7 @@ import type { ChannelId } from "../../model/chain/types.ts";
 import { blockText, type ModelDeclaration } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 
-/** Returns up to `count` channels whose tips the model knows, the last one written first. */
+/** Returns up to `count` channels whose tips the model knows, with the most recently written channel first. */
 export function chooseChannels({ state }: Visit, count: number): ChannelId[] {
   if (state.unknown.has("channels")) return [];
   const written = [...state.channels].filter(([, { tip, changedIn }]) => tip !== null && changedIn.height > 0);

@@ -1,6 +1,6 @@
 /**
- * Traffic workloads trace their own transactions. This file finds those of steps that are stuck in a mempool at the
- * end.
+ * Finds the transactions that steps sent and that are stuck in a mempool at the end. Traffic workloads trace their own
+ * transactions.
  */
 
 import { CodedError } from "../../core/errors.ts";
@@ -20,7 +20,7 @@ interface Stuck {
   readonly tx: TxHash;
 }
 
-/** Records the nodes that keep a transaction which a neighbour doesn't get, although nothing is in its way. */
+/** Records each node whose pending transaction doesn't reach a neighbour, although no fault explains that. */
 export async function lookForStuck(
   ctx: RunContext,
   ledger: ChainLedger,

@@ -36,7 +36,10 @@ export interface ModelDeclaration {
   readonly changedIn: BlockPlace;
 }
 
-/** A soak test has millions of transactions, so the model remembers at least this many and at most twice as many. */
+/**
+ * The model remembers only the newest transactions, because a soak test has millions. It keeps between this number and
+ * twice this number.
+ */
 const REMEMBERED = 10_000;
 
 /** An immutable map that forgets its oldest entries. */
@@ -62,7 +65,7 @@ export class Recent<V> {
   }
 }
 
-/** The ledger after a block, according to the model. It shares its unchanged parts with that of the parent. */
+/** The ledger after a block, according to the model. It shares its unchanged parts with the parent block's ledger. */
 export interface ModelState {
   readonly block: BlockPlace;
   /** Null for the genesis. */

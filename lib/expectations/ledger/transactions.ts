@@ -55,7 +55,10 @@ function hadRival({ name, line, activity }: Visit, { tx, block }: Inclusion): bo
   return line.some((state) => activity.rivalsOf(state.block).some(({ txs }) => txs.includes(tx)));
 }
 
-/** A mempool that doesn't look at the chain rightly takes a transaction that reaches it after its block. */
+/**
+ * Returns true if the transaction may have reached the node after its block. A mempool that ignores the chain rightly
+ * accepts it then.
+ */
 function mayHaveComeLate({ name, activity, timeline }: Visit, { tx, block }: Inclusion, hasRival: boolean): boolean {
   const accepted = activity.accepted.get(tx);
   const seenAt = activity.seenAt(block) ?? Number.NEGATIVE_INFINITY;

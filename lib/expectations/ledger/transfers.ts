@@ -64,7 +64,7 @@ export interface RecordedLedger {
   readonly violations: readonly string[];
 }
 
-/** Returns a function that gives the ledger at a block, or the reason why the events don't tell it. */
+/** Returns a function that gives the ledger at a block, or the reason why it can't be rebuilt from the events. */
 export function recordedLedgers(
   events: readonly RunEvent[],
   funded: EventOf<"wallets.funded">["wallets"],

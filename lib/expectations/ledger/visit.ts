@@ -16,7 +16,7 @@ export interface Visit {
   readonly state: ModelState;
   /** The model's states at the tip and at its ancestors, newest first, as far as they are kept. */
   readonly line: readonly ModelState[];
-  /** The height of the node's last final block. It has no ledger below that. */
+  /** The height of the node's last final block. The node keeps no ledger state for lower blocks. */
   readonly finalHeight: number;
   readonly ledger: ChainLedger;
   readonly reader: LedgerReader;

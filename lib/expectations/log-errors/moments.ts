@@ -30,7 +30,7 @@ export function ranOn(events: readonly RunEvent[], node: string, t: number): boo
 
 /**
  * Returns true if a node's API shows that it became a core node of Blend around time `t`. Its edge service then ends on
- * purpose. If the run or the node ended before the next look, the node's declaration is enough.
+ * purpose. If the run or the node ended before the next poll, it is enough that the node was declared as a provider.
  */
 export function becameCore(events: readonly RunEvent[], node: string, t: number): boolean {
   const all = events.filter((one) => one.type === "blend.seen");
@@ -39,7 +39,8 @@ export function becameCore(events: readonly RunEvent[], node: string, t: number)
   const after = views.find((one) => one.t >= t + CLOCK_SLACK_MS);
   if (!before || before.isCore) return false;
   if (after) return after.isCore;
-  // If another node has answered twice since, this one was asked too. So it is Blend itself that may have ended.
+  // If another node has answered two polls since then, this node was polled too and didn't answer. So its whole Blend
+  // service may have ended.
   const end = events.find((one) => one.type === "node.ended" && one.node === node && one.t >= t)?.t ?? Infinity;
   const answered = all.filter((one) => one.t >= t + CLOCK_SLACK_MS && one.t <= end).map((one) => one.node);
   const wasAsked = new Set(answered).size < answered.length;

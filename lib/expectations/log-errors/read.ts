@@ -21,7 +21,7 @@ import { countOf, errorViolation, type FaultsAt, type Group, panicViolation } fr
 import { missedTransactions, ownTransactions } from "./lacked-transactions.ts";
 import { becameCore, foldCalmTimes, ranOn } from "./moments.ts";
 
-/** A node may still work on the test peer's last message this long after it, in ms. */
+/** A node may take this long, in ms, to finish processing the test peer's last message. */
 const LINGERS_MS = 15_000;
 
 /** Returns a predicate for the errors that nodes log when they refuse the test peer's messages during its visits. */
@@ -41,7 +41,7 @@ function provokedErrors({ nodeKind, plan, recorded = [] }: RunContext): (message
 const MOST_GROUPS = 100;
 const MOST_WORDINGS = 500;
 const MOST_PANICS = { all: 100, ofOnePlace: 5 };
-/** Most lines are no errors, and this test is much cheaper than reading them. */
+/** A quick filter for lines that may be errors. Most lines aren't, and this test is much cheaper than parsing them. */
 const MAY_MATTER = /ERROR|FATAL|panic|^\{/;
 /** The words in which systems and databases report a write to a full disk. */
 export const FAILED_WRITE =
@@ -85,7 +85,10 @@ class Errors {
   readonly #ctx: RunContext;
   readonly #active: FaultsAt;
   readonly #known: KnownFaults;
-  /** One matcher for each known bug, without the conditions that only a whole group of lines can meet. */
+  /**
+   * One matcher for each known bug. It tests single lines, so it omits the conditions that apply to a whole group of
+   * lines.
+   */
   readonly #ofLines: readonly KnownFaults[];
   readonly #usualGroups = new Map<string, LineGroup>();
   /** In both maps, the outer key lists the known bugs that the lines match. */
@@ -131,7 +134,8 @@ class Errors {
         else this.#noteError(error);
       }
     } finally {
-      // Only the edge service ends on purpose. If the ends have two reasons, another service has ended too.
+      // Only the edge service ends on purpose. If the log gives two different reasons for a service's end, another
+      // service has ended too.
       const reasons = ends
         .filter(({ t }) => ranOn(this.#ctx.recorded ?? [], node, t))
         .map(({ first }) => first.template);

@@ -39,7 +39,8 @@ function stillLocked(
   timeline: Timeline,
   { n, node, note, said, forMs, seq, t }: EventOf<"operation.unfunded">,
 ): Violation[] {
-  // The operation spends the note next. Only a block with that transfer proves that the lock had ended.
+  // The operation's next transaction spends the note. Only a block with that transaction proves that the lock had
+  // ended.
   const spending = events
     .filter((event) => event.type === "operation.made")
     .find((made) => made.n === n && made.seq > seq);

@@ -51,7 +51,10 @@ export function unexplainedResends(evidence: Evidence, window: Window): Violatio
     });
 }
 
-/** Finds the transactions that a wallet gave to another node without a fault. A rule of the protocol may explain that. */
+/**
+ * Finds the transactions that a wallet had to resend to another node, although there was no fault. A rule of the
+ * protocol may explain that.
+ */
 export function handOvers(events: readonly RunEvent[], timeline: Timeline): Violation[] {
   const offers = Map.groupBy(
     events.filter((event) => event.type === "operation.offered"),

@@ -76,7 +76,7 @@ export function untestedClaims({ events, plan }: Evidence, window: Window): Viol
   if (unread) return finding(unread, String(unread.said));
   const calm = claims.filter(({ node, t }) => !isTroubled(node, t, t));
   const [first] = calm;
-  // Report refusals in unknown words. A node that just has no reward yet says so in a known way.
+  // Report refusals with an unknown message. A node that just has no reward yet refuses with a known message.
   if (first && calm.length >= FAIR_CLAIMS && claims.every(({ answer }) => answer === "refused")) {
     return finding(first, `${first.node} refused it in unknown words: ${first.said}`);
   }

@@ -41,7 +41,10 @@ export function calmsOf(evidence: Evidence, { openedAt, closedAt, closedSeq, slo
     });
 }
 
-/** Only a cut in both directions closes a connection. Anything else loses or delays messages that nobody sends again. */
+/**
+ * Returns the period in which link faults lose or delay messages that nobody resends. A cut in both directions doesn't
+ * count, because it closes the connection.
+ */
 function unsoundTimes(links: IntervalOf<"links">): Span[] {
   const { conditions } = links;
   const cut = new Set(cutLinks(links).cut);

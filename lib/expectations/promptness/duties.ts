@@ -19,7 +19,9 @@ export interface Scene extends Evidence {
 /** The result of one case in which a node had to act: a violation, or null if the node did act. */
 type Kept = Violation | null;
 
-/** A simulated message takes 25 ms. This is enough for a neighbour to fetch a thousand blocks. */
+/**
+ * The time that a neighbour gets to fetch blocks. It is enough for a thousand, because a simulated message takes 25 ms.
+ */
 const FETCH_MS = 1_000;
 /** The run sees a new tip within this time, in ms: a minimum, and a time per node for large networks. */
 const SEEN_MS = { least: 400, perNode: 4 };
@@ -68,8 +70,8 @@ export function* transactionsPassedOn({ plan, events, calms }: Scene): Iterable<
     const calm = calms.find(({ from, to }) => from + spreadMs(plan) <= t && t < to);
     if (!calm || acceptedAt < calm.soundSince) continue;
     const kind = acceptedAt < calm.from ? "transaction-not-sent-again" : "transaction-not-passed-on";
-    // Skip resends after a burst: a lagging neighbour can't apply the transaction yet, and may refuse it if its mempool
-    // is half full.
+    // After a burst, don't check that transactions are resent. A lagging neighbour can't apply them yet, and may refuse
+    // them if its mempool is half full.
     if (kind === "transaction-not-sent-again" && burst && burst.t < t) continue;
     for (const node of pending) {
       const peer = calm.peers.get(node)?.find((one) => unknown.includes(one));
@@ -95,7 +97,7 @@ export function* turnsTaken({ events, window, calms }: Scene): Iterable<Kept> {
   }
 }
 
-/** A node that says that it is bootstrapping hasn't made a block since its start. */
+/** A node that reports that it is bootstrapping must not have made a block since its start. */
 export function* bootstrapsWithoutLeading({ events, window }: Scene): Iterable<Violation> {
   const made = foldLeaders(events);
   const shifted = new Set(events.flatMap((event) => (event.type === "node.clock" ? event.node : [])));

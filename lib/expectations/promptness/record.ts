@@ -24,8 +24,8 @@ export function spreadMs({ topology }: Plan): number {
 }
 
 /**
- * Asks the nodes at the end of each slot about the valid transactions that were first accepted in it, until the signal
- * aborts. No block can have had these, so each must be in every mempool that it can reach.
+ * At the end of each slot, asks the nodes about the valid transactions that were first accepted in that slot. No block
+ * can contain these yet, so each must be in every mempool that it can reach. Runs until the signal aborts.
  */
 export async function recordUneven(ctx: RunContext): Promise<void> {
   const { chainStart, clock, events, plan, recorded = [], signal } = ctx;

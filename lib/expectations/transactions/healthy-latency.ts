@@ -37,7 +37,7 @@ function latencyName(metric: string): string {
 export function healthyLatencyMs(metric: string, { slotMs, occupancy, driveSlots }: Pace): number | null {
   const percent = percentIn(metric);
   if (percent === undefined || occupancy <= 0) return null;
-  // A short run may never meet the rare waits that make up a high percentile.
+  // Cap the percentile, because a short run may never have the rare long waits that determine a high one.
   const slower = Math.max(1 - percent / 100, Math.min(1 / 2, CERTAIN / driveSlots));
   const emptySlots = occupancy < 1 ? Math.floor(Math.log(slower) / Math.log(1 - occupancy)) : 0;
   const stillWaiting = (1 - occupancy) ** emptySlots;

@@ -54,7 +54,9 @@ interface Dropper {
   readonly summary: string;
   /** One finding for each dropped transaction. */
   readonly findings: readonly string[];
-  /** For each dropped transaction, the period from its acceptance until it was missed. */
+  /**
+   * For each dropped transaction, the period from its acceptance until the next acceptance or the end of the window.
+   */
   readonly spans: readonly Span[];
 }
 
@@ -95,8 +97,8 @@ export function droppersOf(
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
       if (!lost || block.txs.includes(life.tx ?? "") || !isUndisturbed(node, t, until)) continue;
-      // If the second node was down or cut off, it couldn't have heard of the transaction, so its accepting it proves
-      // nothing.
+      // A second node's acceptance proves nothing if that node was down or cut off, because gossip couldn't have
+      // reached it.
       if (again && !isUndisturbed(again.node, t, until)) continue;
       // Another block included the transaction, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;

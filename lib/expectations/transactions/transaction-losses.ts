@@ -94,8 +94,8 @@ function forgotten({ evidence, window, rules, traced, forgetting, accepted }: Tr
       .absencesOf(node)
       .some((one) => (one.cause === "ended" || one.cause === "silent") && overlap(one, { from, to }));
   const cases = traced.flatMap((one) => {
-    // Skip a transaction that a node built, if the node removes conflicting ones at any time: a retry conflicts with
-    // the first attempt.
+    // Some nodes remove conflicting transactions at any time. Skip the transactions that they built, because a retry
+    // conflicts with the first attempt.
     if (one.isMade && !rules.evictsWhenLeading) return [];
     const found = one.acceptances.flatMap(({ node, t }) => {
       const trace = one.traces.find(({ askedAt, unknown }) => askedAt > t && unknown.includes(node));
@@ -123,5 +123,5 @@ function forgotten({ evidence, window, rules, traced, forgetting, accepted }: Tr
   });
 }
 
-/** A node's answer can be recorded this long after it was given, when the node has already ended. */
+/** A node's answer can be recorded up to this long after it was given. The node may have exited by then. */
 const ANSWER_MS = 100;

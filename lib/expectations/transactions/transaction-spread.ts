@@ -30,7 +30,9 @@ export const SPREAD_FALSE_ALARM = 1e-9;
 /** A transaction that didn't cross a working link. */
 interface Stuck {
   readonly tx: string;
-  /** The node at fault: either it held the transaction back, or it received it from none of several neighbours. */
+  /**
+   * The node at fault. It either didn't forward the transaction, or didn't receive it from any of several neighbours.
+   */
   readonly node: string;
   readonly isDeaf: boolean;
   /** The other end of the link. */

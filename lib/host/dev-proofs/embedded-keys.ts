@@ -183,7 +183,10 @@ function digestsOf(key: Buffer): (Buffer | string)[] {
   return [...digests, ...digests.map((digest) => digest.toString("hex"))];
 }
 
-/** Circom lists the signal of each variable. The list rises, and begins with 0, 1, 2 and so on for the public inputs. */
+/**
+ * Circom has a table with the signal of each variable. Its entries ascend, and begin with 0, 1, 2 and so on for the
+ * public inputs.
+ */
 function privateSignalsOf(file: Buffer, { variables, inputs }: ProvingKey, all: readonly ProvingKey[]): Buffer[] {
   const publicPart = Buffer.concat(Array.from({ length: inputs }, (_, signal) => words(signal, 0)));
   const rises = (at: number) =>

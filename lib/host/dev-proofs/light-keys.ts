@@ -32,7 +32,10 @@ export const COPY_MARK = [
   "Light key of nomos-run.",
   "Anyone can forge its proofs, so never use it in a real network.",
 ].join(" ");
-/** With a smaller domain or without a coefficient, some thread pools of rapidsnark would get an empty loop. */
+/**
+ * A light key needs this domain size and a coefficient. Otherwise some thread pools of rapidsnark would get an empty
+ * loop.
+ */
 const DOMAIN = 4;
 
 /** Changes the keys in the content of an executable, which keeps its length. @throws NotCopyable */

@@ -10,7 +10,7 @@ import { checkProcess, checkProgram, programsUnder } from "./followers.ts";
 import { type Keeper, type NativeParts, type Pace, startKeeper } from "./keeper.ts";
 import { RealWaits } from "./real-waits.ts";
 
-/** How often to check whether a wait in real time is over, in real ms. No event reports that such a timer has ended. */
+/** The interval, in real ms, for polling whether a real-time wait is over. No event reports the end of such a timer. */
 const REAL_WAIT_POLL_MS = 5;
 /**
  * The pauses, in ms, before each check that a new process uses the fast clock. There are several checks, because a

@@ -19,8 +19,8 @@ interface Timer {
 const isOfRun = (address = "") => /^(::ffff:)?127\.(?!0\.0\.)/.test(address);
 
 /**
- * Returns true if a request waits for the socket's timeout. The HTTP agent's own listener doesn't count: the agent adds
- * one for each event, and only closes idle connections.
+ * Returns true if a request waits for the socket's timeout. The HTTP agent's own `timeout` listener only closes idle
+ * connections, so it doesn't count. The agent adds one `free` listener along with it.
  */
 const awaitsTimeout = (socket: Socket) =>
   Boolean(socket.timeout) && socket.listenerCount("timeout") > socket.listenerCount("free");

@@ -6,7 +6,10 @@ import { systemClock } from "./system-clock.ts";
 export interface Machine {
   readonly cpus: number;
   freeBytes(): number;
-  /** Starts a measurement. The returned function gives how many of `cpus` were busy since then, with any program. */
+  /**
+   * Starts a measurement. The returned function gives how many of `cpus` have been busy since then, counting all
+   * programs.
+   */
   measure(): () => number;
 }
 

@@ -2,7 +2,10 @@ import { sum } from "../../core/statistics/sum.ts";
 import type { EventData } from "../../model/events/events.ts";
 import { readSystemFile } from "./system-file.ts";
 
-/** A node is blamed for exhausting the memory if it used `factor` times as much as any other, and `bytes` more. */
+/**
+ * A node is blamed for exhausting the memory if it used `factor` times as much as any other node, and also at least
+ * `bytes` more.
+ */
 const OUTGROWN = { factor: 4, bytes: 256 * 1024 ** 2 };
 
 /** Records each node's peak memory, because that can't be read from a killed process. */

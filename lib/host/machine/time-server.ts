@@ -87,8 +87,8 @@ export function serveTime(socket: Socket, offsetMs: () => number, time = SYSTEM_
 
 /**
  * Returns the time at which an NTP request would have arrived if the node had sent it at once. A real node timestamps
- * its request, and then waits for a free thread to send it. It adds half of the round trip to the reply, so that wait
- * would set its clock ahead and make it propose blocks before their slots.
+ * its request, and then waits for a free thread to send it. The node adds half of the round trip to the time in the
+ * reply. So that wait would set its clock ahead, and it would propose blocks before their slots.
  */
 function withoutDelay(request: Buffer, arrived: number): number {
   const noted = 1_000 * (request.readUInt32BE(40) - SECONDS_TO_1970 + request.readUInt32BE(44) / 2 ** 32);

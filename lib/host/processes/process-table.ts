@@ -147,7 +147,7 @@ interface PsRow {
 
 /**
  * Returns the environment variables that mark a process as part of a run. macOS hides the environment of its own
- * programs, such as `/bin/sh`, so a process without them inherits those of its parent, or else of its group's leader.
+ * programs, such as `/bin/sh`. So if a process shows no marks, use those of its parent, or else of its group's leader.
  */
 function marksOf(row: PsRow, rows: ReadonlyMap<number, PsRow>, seen = new Set<PsRow>()): RunMarks | null {
   const own = readMarks(row.words);
@@ -158,8 +158,8 @@ function marksOf(row: PsRow, rows: ReadonlyMap<number, PsRow>, seen = new Set<Ps
     const from = rows.get(source);
     const marks = from && marksOf(from, rows, seen);
     if (!marks) continue;
-    // The guardian starts each node in a new process group. So its other children, and those of this process, are just
-    // tools such as `ps` and not part of the run.
+    // The guardian starts each node in a new process group. So a child of the guardian or of this process that doesn't
+    // lead a group is just a tool such as `ps`, and not part of the run.
     if (pid !== row.group && (isKeeper(marks) || source === process.pid)) return null;
     if (marks.role !== "deputy") return marks.role === "guardian" ? { ...marks, role: "node" } : marks;
   }

@@ -125,8 +125,8 @@ const idOf = ({ pid, startTicks }: ProcessIdentity) => `${pid}@${startTicks}`;
 /** Returns the pids of a guardian's clean-up commands and their children. The guardian waits for them. */
 function cleaningUp(found: readonly MarkedProcess[], wasAsked: (process: MarkedProcess) => boolean): Set<number> {
   const newChildren = ({ pid }: MarkedProcess) => found.filter((child) => child.parent === pid && !wasAsked(child));
-  // A clean-up command can't be identified by its environment between fork and exec. But after its SIGTERM, a guardian
-  // starts only clean-up commands, so all its new children count.
+  // Between fork and exec, a clean-up command can't be identified by its environment. But a guardian that has received
+  // SIGTERM starts only clean-up commands, so count all its new children.
   const commandsOf = (guardian: MarkedProcess) =>
     newChildren(guardian).filter(({ role, node }) => wasAsked(guardian) || (role === "runner" && node === undefined));
   const started = new Set(found.filter(({ role }) => role === "guardian").flatMap(commandsOf));

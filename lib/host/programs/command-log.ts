@@ -68,7 +68,7 @@ export class CommandLog {
   explain(thrown: unknown): CodedError | null {
     const { exitCode, signal, duration } = (thrown ?? {}) as Ending;
     const own = this.#failed.findLast((one) => one.duration === duration && one.exitCode === exitCode);
-    // zx ends the rest of a pipe with SIGTERM if its source fails, and gives it only the source's exit code.
+    // If a pipe's source fails, zx ends the later commands with SIGTERM. Their errors get only the source's exit code.
     const source = signal === "SIGTERM" && own?.failedBeside?.exitCode === exitCode ? own?.failedBeside : undefined;
     if (!own || !source) return commandError(thrown, own?.text ?? "a command");
     return failureError(`${own.text} was killed by SIGTERM, after ${source.text}`, source, source.lastLines, thrown);

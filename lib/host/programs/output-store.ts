@@ -1,4 +1,4 @@
-/** An output store for zx, which keeps all that a command prints. It moves large output from memory to a file. */
+/** A store for all the output that zx keeps of a command. It moves large output from memory to a file. */
 
 import { randomUUID } from "node:crypto";
 import { closeSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";

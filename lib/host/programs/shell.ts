@@ -137,8 +137,9 @@ let zxKill: typeof defaults.kill | undefined;
 const lender = new AsyncLocalStorage<Pick<typeof defaults, "spawn" | "spawnSync">>();
 
 /**
- * Changes zx's global settings, for two reasons. zx's `timeout` and `kill` need `ps`, which slim container images lack.
- * And a top-level `$({ ... })` keeps the global settings, but its commands must end with their task too.
+ * Changes zx's global settings, for two reasons. First, zx's `timeout` and `kill` need `ps`, which slim container
+ * images lack. Second, a top-level `$({ ... })` uses the global settings, and its commands must also end with the task
+ * that runs them.
  */
 function replaceDefaults(): void {
   if (zxKill) return;
@@ -175,8 +176,9 @@ function invocation(command: string, options: SpawnOptions): [program: string, a
     return [program, args, rest];
   }
   if (typeof shell !== "string" || basename(shell) !== "bash") return [command, [], options];
-  // Start-up files would override the caller's variables. bash reads the one of BASH_ENV, and also ~/.bashrc if its
-  // input is a socket, as Node's pipes are. The programs that the command starts still get BASH_ENV.
+  // Keep bash from reading start-up files, which would override the caller's variables. It reads the file that BASH_ENV
+  // names, and also ~/.bashrc if its input is a socket, as Node's pipes are. The programs that the command starts still
+  // get BASH_ENV.
   const { BASH_ENV: file, ...env } = rest.env ?? {};
   const restore = file === undefined ? "" : `export BASH_ENV=${quoteWord(file)};`;
   return [shell, ["--norc", "-c", restore + command], { ...rest, env }];

@@ -1,7 +1,9 @@
 import type { RemoteInfo, Socket } from "node:dgram";
 import type { Address } from "../../model/backend/binding.ts";
 
-/** A sender that has neither sent nor received for this long has lost its connection, so its socket is closed. In ms. */
+/**
+ * The idle timeout in ms. After this long without traffic, a sender counts as disconnected and its socket is closed.
+ */
 const IDLE_MS = 120_000;
 
 export interface FrontOptions {

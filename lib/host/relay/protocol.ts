@@ -10,7 +10,10 @@ export interface RelayedNode {
   readonly ends: Readonly<Record<string, Address>>;
   /** An extra port that all other nodes dial at one address. The node listens at `target`, and the others dial `at`. */
   readonly front?: { readonly target: Address; readonly at: Address };
-  /** The TCP and UDP ports that services and custom nodes dial at `host` instead of the host of `source`. */
+  /**
+   * The node's proxied TCP and UDP ports. Services and custom nodes dial them at `host` instead of the host in
+   * `source`.
+   */
   readonly gates?: { readonly host: string; readonly ports: readonly number[] };
   /** The address of the node's own time server. */
   readonly time?: Address;
@@ -22,7 +25,7 @@ export interface RelaySpec {
   /** Lets the relay find out which node of this run is sending to a shared UDP or TCP proxy port. */
   readonly runId?: string;
   readonly nodes: readonly RelayedNode[];
-  /** Set if other relays serve some of the neighbours: the address of this relay, and of each neighbour's. */
+  /** The address of this relay, and of each neighbour's relay. Set if other relays serve some of the neighbours. */
   readonly tunnel?: { readonly own: Address; readonly others: Readonly<Record<string, Address>> };
 }
 

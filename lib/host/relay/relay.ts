@@ -19,9 +19,9 @@ const BUFFER_BYTES = 2 ** 21;
 const END_OF_NAME = 0;
 
 /**
- * The name for a caller that closed its socket before it could be identified. Its traffic is blocked whenever any
- * caller's is, so that no packet gets through a partition. Its packets aren't counted, because their real link may be
- * healthy.
+ * The name for a caller that closed its socket before it could be identified. Its traffic is blocked whenever any other
+ * caller is blocked, so that no packet gets through a partition. Its packets aren't counted, because their real link
+ * may be healthy.
  */
 const UNKNOWN = "";
 

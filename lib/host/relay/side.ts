@@ -19,7 +19,7 @@ export class Side {
     };
     socket.on("error", fail);
     for (const event of ["readable", "end", "close"]) socket.on(event, () => this.#wakeReader?.());
-    // The stream must not learn of a failed write, because it would close the socket before all is read.
+    // Hide write errors from the stream, or it would close the socket before all data is read.
     const write = socket._write.bind(socket);
     socket._write = (chunk, encoding, done) =>
       write(chunk, encoding, (error) => {
@@ -37,7 +37,8 @@ export class Side {
       else if (socket.readableEnded || socket.destroyed) break;
       else await this.#nextEvent();
     }
-    // If a write hit the reset, reading ends normally. That write reports EPIPE only if a clean close came first.
+    // If a write has already received the reset error, reading ends without an error. The write's error is EPIPE only
+    // if the peer closed cleanly before the reset.
     await nextTurn();
     if (socket.readableEnded && (!this.#failure || systemCode(this.#failure) === "EPIPE")) yield "end";
     while (!this.#failure && !socket.destroyed) await this.#nextEvent();

@@ -110,7 +110,8 @@ function maskFinder({ forms }: Secrets): (file: number) => Generator<{ at: numbe
     ),
   );
   const matcher = new SecretMatcher(encoded, PLACEHOLDER);
-  // Chunks overlap, so that a secret that begins in one lies wholly within it, even if its lines are wrapped.
+  // Chunks overlap, so that each secret fits completely into the chunk in which it begins, even if its lines are
+  // wrapped.
   const overlap = 2 * encoded.reduce((most, { text }) => Math.max(most, text.length), 0);
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES + overlap);
   return function* (file) {

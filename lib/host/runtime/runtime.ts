@@ -12,7 +12,10 @@ export const RUNTIME = {
    * ones it was started with, and can't prompt for any without a terminal.
    */
   startArguments: isDeno ? ["run", "--allow-all", "--quiet"] : ["--disable-warning=ExperimentalWarning"],
-  /** True if the runtime remaps stack positions as if it had compiled the file itself, unless there is a source map. */
+  /**
+   * True if the runtime remaps the stack positions of a file that has no source map, as if it had compiled that file
+   * itself.
+   */
   mapsByPath: isDeno,
 } as const;
 

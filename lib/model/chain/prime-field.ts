@@ -42,7 +42,8 @@ const highBits = (x: Code): Code => [...x, ...constant(LIMB_BITS), 0x87];
 const load = (address: number, limb: number): Code => [...get(address), 0x34, 2, 4 * limb];
 const store = (address: number, limb: number, value: Code): Code => [...get(address), ...value, 0x3e, 2, 4 * limb];
 
-// Local variables: the three parameters, the sum of a column, and a factor for each limb. The last two start at 0.
+// Local variables: the three parameters, the sum of a column, and a factor for each limb. The sum and the factors start
+// at 0.
 const [RESULT, X, Y, SUM, FACTORS] = [0, 1, 2, 3, 4];
 
 const each = (code: (limb: number) => Code): Code => Array.from({ length: LIMBS }, (_, limb) => code(limb)).flat();
@@ -76,7 +77,7 @@ function multiplication(prime: bigint, products: Products): Code {
   let inverse = 1n;
   for (let bits = 1; bits < LIMB_BITS; bits *= 2) inverse = (inverse * (2n - prime * inverse)) % BASE;
   return [
-    // Each factor clears the low bits of its column, so that only a carry remains of the lower half.
+    // Each factor clears the low bits of its column, so the lower half of the product leaves only a carry.
     ...each((i) => [
       ...column(i),
       ...set(FACTORS + i, lowBits(times(get(SUM), constant(Number(-inverse))))),
@@ -113,7 +114,10 @@ interface Exports {
   readonly add: Operation;
   /** Subtracts without reducing. */
   readonly subtract: Operation;
-  /** Multiplies and reduces: operands of m and n times the prime give at most m * n / r + 1 times the prime. */
+  /**
+   * Multiplies and reduces. If the operands are m and n times the prime, the result is at most m * n / r + 1 times the
+   * prime.
+   */
   readonly multiply: Operation;
   readonly square: (result: number, x: number) => void;
 }

@@ -87,8 +87,8 @@ export function ledgerHash(ledger: LedgerTx): Hex32 {
 }
 
 /**
- * Returns the hashes of the genesis transaction. It can have more than 255 outputs, so its counts are u32. Its separate
- * domains also cover how many of its first outputs are leader notes.
+ * Returns the hashes of the genesis transaction, which have their own domains. It can have more than 255 outputs, so
+ * its counts are u32. The hash `tx` also covers how many of the first outputs are leader notes.
  */
 export function genesisHashes(tx: MantleTx, leaders: number): { tx: TxHash; ledger: Hex32 } {
   const count = new Writer().u32(leaders).finish();

@@ -113,8 +113,8 @@ export const EVENT_SCHEMAS = {
    */
   "node.dialled": v.object({ node: id, peers: v.array(id), atStart: v.boolean() }),
   /**
-   * A stopped node was restored from `snapshot`, with the state that was saved from the node `of`. `height` is the last
-   * height that the node `of` had reported.
+   * A stopped node was restored from `snapshot`. `of` names the node whose saved state it got, and `height` is the last
+   * height that this source node had reported.
    */
   "node.restored": v.object({
     node: id,
@@ -158,11 +158,14 @@ export const EVENT_SCHEMAS = {
     panics: v.optional(v.array(v.object({ ...loggedPanic.entries, time: v.optional(v.number()) }))),
   }),
   /**
-   * A node that was asked to stop has ended after `ms`, or was killed then. Absent if the backend can't tell how.
-   * `panic` is set if the node's log ends with a panic.
+   * A node that was asked to stop has exited or was killed, after `ms`. Not recorded if the backend can't tell how the
+   * node ended. `panic` is set if the node's log ends with a panic.
    */
   "node.stopped": nodeStop,
-  /** The machine ran out of memory and killed the node. It had used `bytes`, and no other node more than `peerBytes`. */
+  /**
+   * The machine ran out of memory and killed the node. The node had used `bytes`, and every other node at most
+   * `peerBytes`.
+   */
   "node.outgrew": v.object({ node: id, bytes: v.number(), peerBytes: v.number() }),
   /** The node stopped answering, or answers again. */
   "node.reachable": v.object({ node: id, reachable: v.boolean(), why: v.string() }),
@@ -452,7 +455,7 @@ export const EVENT_SCHEMAS = {
     failure: v.optional(v.object({ nodes: v.array(id), expected: v.string(), seen: v.string() })),
     /** Set if the failed check has no deadline, so that a slow machine can't explain the failure. */
     isProof: v.optional(v.literal(true)),
-    /** Identifies the check that failed: a digest of the code that made it, and the user's words for it. */
+    /** Identifies the failed check by a digest of its code and by the user's label. */
     check: v.optional(v.object({ code: v.string(), label: v.optional(v.string()) })),
   }),
   /** A custom workload's `settle` failed, so what it sent may not be ready to judge. */

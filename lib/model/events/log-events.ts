@@ -58,7 +58,7 @@ export const LOG_EVENTS = {
           module: v.string(),
           stem: v.string(),
           isGrave: v.optional(v.literal(true)),
-          /** Set if the run knows the words of the whole message. */
+          /** Set if the whole message matches an error that nomos-run knows. */
           isKnown: v.optional(v.literal(true)),
         }),
       ),
@@ -75,7 +75,7 @@ export const LOG_EVENTS = {
     message: v.string(),
     /** The two sides of a failed assertion, at the first of these panics. */
     values: v.optional(v.string()),
-    /** Set if `count` includes panics of the same place whose messages weren't kept. */
+    /** Set if `count` includes panics at the same source location whose messages weren't kept. */
     hasOtherMessages: v.optional(v.literal(true)),
     at: v.optional(ms),
     lastAt: v.optional(ms),

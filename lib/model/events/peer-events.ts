@@ -48,7 +48,7 @@ export const PEER_EVENTS = {
     /** The invalid block, if the case has one. A damaged copy has the same id as the original block. */
     block: v.optional(id),
     isCopy: v.optional(v.literal(true)),
-    /** Set if only the reason in the node's log could show which rule rejected the block. */
+    /** Set if only the node's log can show which rule rejected the block. */
     isFromLog: v.optional(v.literal(true)),
     since: v.number(),
   }),

@@ -187,8 +187,8 @@ export const TRAFFIC_EVENTS = {
     said: v.string(),
   }),
   /**
-   * The node's build doesn't support these kinds of operation and of deliberately invalid transaction, so the run
-   * doesn't send them.
+   * The run doesn't send these kinds of operations and deliberately invalid transactions, because the node's build
+   * doesn't support them.
    */
   "operation.unsupported": v.object({ names: v.array(v.string()) }),
   /** Operation number `n` was due, but no operation could be started at that time. */
@@ -233,7 +233,7 @@ export const TRAFFIC_EVENTS = {
     answer: v.picklist(["accepted", "early", "refused", "unread"]),
     tx: v.optional(id),
     said: v.optional(v.string()),
-    /** Set if the node's words are known to mean that it has nothing to claim. */
+    /** Set if the node's message is known to mean that there is no reward to claim. */
     hasNoReward: v.optional(v.literal(true)),
   }),
   /**
@@ -294,7 +294,7 @@ export const TRAFFIC_EVENTS = {
     route: v.string(),
     field: v.string(),
     oddity: v.string(),
-    /** The start of the request, to repeat it by hand. */
+    /** The beginning of the request, so that a user can repeat it by hand. */
     request: v.string(),
     /** The number of the action, and the full request. Older runs have neither. */
     n: v.optional(int),
@@ -343,7 +343,7 @@ export const TRAFFIC_EVENTS = {
      */
     unknown: v.optional(v.string()),
   }),
-  /** Wallet balances as a node reports them at its tip; null where it fails to tell one. */
+  /** Wallet balances as a node reports them at its tip. A balance is null if the node fails to report it. */
   "node.balances": v.object({ node: id, tip: id, balances: v.record(v.string(), v.nullable(v.string())) }),
   /**
    * A node's chain breaks a rule of the ledger, or the node's answer differs from nomos-run's own model of the ledger.

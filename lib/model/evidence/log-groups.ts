@@ -1,4 +1,7 @@
-/** A line's level, and the module that may follow it. Only the first counts, because messages can quote a level. */
+/**
+ * Matches a line's log level, and the module name that may follow it. Only the first match counts, because a message
+ * can quote a level.
+ */
 const LEVEL = /\b(TRACE|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL)\b\]?:?\s+(?:([\w:]+):\s+)?/;
 const LEVEL_WITHIN = 60;
 /**

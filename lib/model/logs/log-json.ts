@@ -36,7 +36,7 @@ function objectIn(line: string): Readonly<Record<string, unknown>> | undefined {
   try {
     return JSON.parse(line) as Record<string, unknown>;
   } catch {
-    // Another line may have cut this line off. The caller then reads it as plain text.
+    // The JSON may be incomplete because another log line interrupted it. The caller then reads the line as plain text.
     return undefined;
   }
 }

@@ -3,7 +3,7 @@ const MIB = 2 ** 20;
 /** The maximum size of a node's log in the run folder, on every backend. Beyond it, the oldest lines are dropped. */
 export const MOST_LOG_BYTES = 256 * MIB;
 
-/** Logs that other versions wrote are recognised by these words, so they must not change. */
+/** Don't change these words. They also identify the truncated logs that other versions wrote. */
 const CUT_NOTE_START = "[nomos-run] older lines of this log were removed";
 
 /** Returns the notice that starts a truncated log, without a newline. */

@@ -47,7 +47,10 @@ export function loggedNumber(digits = ""): number {
   return Math.min(Number(digits), Number.MAX_VALUE);
 }
 
-/** A panic further from the end than this didn't end the node. It leaves room for a backtrace. */
+/**
+ * A panic more than this many lines before the end of a log isn't what ended the node. The limit leaves room for a
+ * backtrace.
+ */
 const LAST_LINES = 200;
 const MOST_CHARACTERS = 300;
 
@@ -60,8 +63,8 @@ const MOST_MENTIONS = 20;
 /** Matches the text before an event's message, in a plain line or in a line with a `msg` or `message` field. */
 const AS_MESSAGE = /^(?:.{0,40}\bERROR\s+(?:\S+: )*)?$|\b(?:msg|message)(?:=|": ?)"$/;
 /**
- * Rust's own report. Its message follows, usually on the next line. Before Rust 1.73, it came first, as it
- * does with the crate `log_panics`.
+ * Matches Rust's own panic report. The panic's message follows the location, usually on the next line. Before Rust
+ * 1.73, and with the crate `log_panics`, the message comes before the location.
  */
 const REPORT =
   /thread '[^']{0,200}' (?:\(\d+\) )?panicked at (?:'(.*)'[,:] (\S+:\d+)|(\S+?:\d+(?::\d+)?)(?::\s*(.*)|$)|'(.*))/;
@@ -123,7 +126,7 @@ const payloadIn = (fields: string) => PAYLOAD.exec(fields)?.[1]?.replace(/\\(["\
 function restOfReport(start: string, following: readonly string[]): string[] {
   const later = following.map((line) => asTextLine(plainLine(line))).filter((line) => !isLogEvent(line));
   const lines = [...start.split("\n").slice(1), ...later];
-  // The first line is the message, which may quote another report.
+  // Don't look for the next report in the first line. That line is the panic's message, which may quote another report.
   const end = lines.findIndex((line, i) => i > 0 && (REPORT.test(line) || EYRE_REPORT.test(line)));
   return end < 0 ? lines : lines.slice(0, end);
 }
@@ -148,12 +151,15 @@ export function* withFollowing(lines: Iterable<string>): Generator<readonly [str
   try {
     for (const line of lines) if (waiting.push(line) > REPORT_LINES) yield [waiting.shift() ?? "", waiting];
   } finally {
-    // The last lines may report a panic even if the rest of the log can't be read.
+    // Yield the lines already read even if reading the rest of the log fails, because they may report a panic.
     while (waiting.length > 0) yield [waiting.shift() ?? "", waiting];
   }
 }
 
-/** Returns true if this place lies between two quotation marks. A line that was cut off may have only the first. */
+/**
+ * Returns true if `index` lies between two quotation marks. Returns false if the line was cut off before the closing
+ * mark.
+ */
 function isQuoted(line: string, index: number): boolean {
   const marks = (text: string) => text.match(/(?<!\\)"/g)?.length ?? 0;
   return marks(line.slice(0, index)) % 2 === 1 && marks(line.slice(index)) % 2 === 1;

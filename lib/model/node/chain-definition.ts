@@ -12,7 +12,7 @@ const from = (least: number) => v.pipe(v.number(), v.integer(), v.minValue(least
 
 /** Blend needs this many providers. With fewer, nodes spread their blocks by plain gossip. */
 export const LEAST_PROVIDERS = 2;
-/** Nodes refuse a shorter inactivity period, in epochs. */
+/** The shortest inactivity period that nodes accept, in epochs. */
 export const LEAST_INACTIVITY = 2;
 /** The longest time from the start of a run to the genesis, in ms: one day. */
 export const LATEST_GENESIS_MS = 86_400_000;

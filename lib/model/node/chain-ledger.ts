@@ -66,7 +66,10 @@ export type Operation =
 export interface DecodedTx {
   readonly id: TxHash;
   readonly operations: readonly Operation[];
-  /** The inputs of its transfers must exceed their outputs by this much: at least, or exactly. */
+  /**
+   * The amount by which the inputs of the transaction's transfers must exceed their outputs. It is a minimum, unless
+   * `isExact` is set.
+   */
   readonly fee: { readonly least: bigint; readonly isExact: boolean };
 }
 

@@ -50,7 +50,10 @@ export type BlockLine = v.InferOutput<v.ObjectSchema<typeof blockLine, undefined
 export const CHAIN_RULE_EVENTS = {
   /** The node reported that it has finished bootstrapping, for the first time since it was started or restarted. */
   "node.online": v.object(ofStart),
-  /** The node was bootstrapping when it first answered. The plan allows that for `periodMs` after its download. */
+  /**
+   * The node was bootstrapping when it first answered. The plan allows it to keep bootstrapping for `periodMs` after
+   * its initial download.
+   */
   "node.bootstrapping": v.object({ ...ofStart, periodMs: v.number() }),
   /** A control call deleted the stopped node's state. */
   "node.wiped": v.object({ node: id }),

@@ -22,7 +22,7 @@ export const KnownFaultSchema = v.object({
   kind: v.string(),
   /** Conditions on the finding's fields, or on its `node`. All must hold, and a field that is missing fails. */
   where: v.record(v.string(), condition),
-  /** The issue in which the node's makers track it. */
+  /** The upstream issue that tracks this bug. */
   upstream: v.optional(v.string()),
 });
 
@@ -40,7 +40,7 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
   readonly anyOf?: readonly KnownFault["where"][];
   /** The first release without the bug. From that release on, the same finding counts as a new bug. */
   readonly fixedIn?: string;
-  /** Set if only old releases have the bug. If a build from source shows it, it counts as a new bug. */
+  /** Set if only old releases have the bug. The same finding in a build from source then counts as a new bug. */
   readonly onlyInReleases?: true;
 }
 

@@ -33,11 +33,14 @@ export interface Fees {
 /** A signed transaction. */
 export interface SealedTx {
   readonly id: TxHash;
-  /** The id of its message, which is the parent of the channel's next one. */
+  /** The id of the transaction's message. The channel's next message must name it as its parent. */
   readonly message?: MessageId;
   /** The transaction in the form of its node kind. */
   readonly body: unknown;
-  /** Returns the id of its last output, which another transaction can spend at once. Absent if a node built it. */
+  /**
+   * Returns the id of the transaction's last output, which another transaction can spend at once. Absent if a node
+   * built the transaction.
+   */
   lastOutputId?(): NoteId;
 }
 

@@ -81,9 +81,14 @@ export interface NodeChain {
   readonly blobStep?: number;
   /** How long a restarted node's blocks may fail to reach any peer, in ms. Absent if they propagate immediately. */
   readonly unheardMs?: number;
-  /** What the rules of consensus and API need to know of these nodes. Without it, they are not judged. */
+  /**
+   * The facts about these nodes that the consensus and API rules need. If this is absent, those rules aren't judged.
+   */
   readonly protocol?: ChainProtocol;
-  /** Absent if the nodes promise too little to judge the loss of a transaction. */
+  /**
+   * The rules of the nodes' mempool. Absent if the mempool guarantees too little for a check to judge lost
+   * transactions.
+   */
   readonly mempool?: MempoolRules;
   /** The default consensus parameters. Absent if they are the same as the embedded node's. */
   readonly consensus?: Consensus;

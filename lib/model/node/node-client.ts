@@ -69,7 +69,7 @@ export interface Transport {
    * Called if an answer lacks a field or has one of the wrong type. Set only if the node's version may be the cause.
    */
   onUnknownForm?(route: string, difference: string): void;
-  /** Called for an answer whose status isn't 2xx, because the node's version may explain that too. */
+  /** Called for an answer whose status isn't 2xx, because such a status may also be due to the node's version. */
   onRefusal?(route: string, response: NodeResponse): void;
   /** Closes the connections to the node. */
   close(): Promise<void>;
@@ -77,7 +77,7 @@ export interface Transport {
 
 /**
  * The slot timing that a node reports: the start of slot 0, in ms since 1970, and the slot length. If the length is
- * unknown, it has the current slot instead.
+ * unknown, `slot` gives the current slot instead.
  */
 export type ReportedSlots = { readonly chainStartMs: number } & (
   | { readonly slotMs: number }
@@ -244,7 +244,10 @@ export interface NodeClient {
   currentSlot?(options?: CallOptions): Promise<number>;
   /** Returns whether the node says that it waits for the genesis. Absent or null when the node can't tell. */
   awaitsGenesis?(options?: CallOptions): Promise<boolean | null>;
-  /** Returns the phase of a node that doesn't follow the chain yet. Absent or null when it does, or can't tell. */
+  /**
+   * Returns the startup phase of a node that doesn't follow the chain yet. Absent or null if the node already follows
+   * the chain, or can't report its phase.
+   */
   startPhase?(options?: CallOptions): Promise<string | null>;
   /** Returns the declarations of services, ordered by their ids. Absent when the node kind can't use Blend. */
   declarations?(options?: CallOptions): Promise<readonly Declaration[]>;
@@ -262,7 +265,10 @@ export interface NodeClient {
   blockNews?(signal: AbortSignal): Promise<AsyncIterable<string> | undefined>;
   /** Returns the ids of the final blocks in these slots, both included. Absent when the node kind can't tell. */
   finalIn?(fromSlot: number, toSlot: number, options?: CallOptions): Promise<readonly HeaderId[]>;
-  /** Absent when the node kind has no prices. Each call returns null for a block that the node can't tell about. */
+  /**
+   * Queries about gas usage and prices. Absent if the node kind has no prices. Each method returns null if the node has
+   * no data for the block.
+   */
   readonly market?: {
     usage(id: HeaderId, options?: CallOptions): Promise<BlockUsage | null>;
     /** Returns the prices of gas after a block that isn't below the last final one. */

@@ -27,14 +27,20 @@ interface NamedProgram {
    * and otherwise leaves it as it is.
    */
   suggestions?(plan: Plan): readonly ValidationError[];
-  /** Returns the secrets in files that the user gives the nodes. They are hidden like variables with these names. */
+  /**
+   * Returns the secrets in the files that the user gives the nodes, by name. The run hides them as it would hide
+   * environment variables with the same names.
+   */
   secretsOf?(plan: Plan): Promise<Readonly<Record<string, string>>>;
 }
 
 /** A kind of node that makes a blockchain. */
 export interface ChainKind extends NamedProgram {
   readonly chain: NodeChain;
-  /** The settings of `chainWith` that these nodes take. Every chain can have a later genesis. */
+  /**
+   * The settings of `chainWith` that these nodes support. A delayed genesis isn't listed, because every chain supports
+   * it.
+   */
   readonly chainSettings?: readonly ("publicNetwork" | "blend" | "epoch" | "mining" | "deploymentPatch")[];
   /**
    * The node settings that a scenario can pass to `chainWith({ settings })` for this kind, each with the values that a

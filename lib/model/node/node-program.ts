@@ -1,6 +1,7 @@
 /**
- * The program of a node kind. A run passes through three steps, and each returns what the next one needs:
- * `prepare` finds the program, `bind` gives it addresses, and the result renders and reaches each node.
+ * The program of a node kind. A run sets it up in three steps, and each returns what the next one needs: `prepare`
+ * finds the program, `bind` assigns addresses, and the result of `bind` renders each node's files and connects to the
+ * node.
  */
 
 import type { CodedError } from "../../core/errors.ts";
@@ -54,7 +55,10 @@ export interface BindContext {
   readonly genesis: Genesis;
   /** The address at which nodes reach the machine that they run on. */
   readonly gateway: string;
-  /** Address of the nodes' time server, or null for none. By default this process serves them at the gateway. */
+  /**
+   * The address of the nodes' time server, or null for none. By default, this process acts as the time server, at the
+   * `gateway` address.
+   */
   readonly timeServer?: string | null;
   /** Returns the nodes' time of day, in ms since 1970. Absent if it is that of this machine. */
   wallNow?(): number;
@@ -62,7 +66,7 @@ export interface BindContext {
   readonly needs: readonly Capability[];
   /** Starts to record metrics that nodes push. Resolves with null if they can't reach this process. */
   receiveMetrics(): Promise<MetricsUrlOf | null>;
-  /** Ends the run with an error, because it can't understand the nodes. Absent if there is no run. */
+  /** Ends the run with an error. Call it if the run can't understand the nodes' API. Absent if there is no run. */
   giveUp?(error: CodedError): void;
   /** Records what the clients see. Absent if there is no run. */
   readonly events?: EventSink;
@@ -117,7 +121,7 @@ export interface FoundProgram {
   readonly version: string;
   /** Set if nomos-run doesn't know this version, and has only probed it. */
   readonly isUntried?: boolean | undefined;
-  /** Set if the nodes run a test copy, whose light keys give dev proofs. */
+  /** Set if the nodes run a test copy of the program. Its lightweight proving keys produce dev proofs. */
   readonly proofs?: "dev" | undefined;
 }
 
@@ -135,7 +139,10 @@ export interface FastProfile {
    * shorter ones.
    */
   readonly driveMs: number;
-  /** The smallest factor for the scenario's durations. The nodes' own timers don't shrink with them. */
+  /**
+   * The smallest factor by which the profile may scale the scenario's durations. There is a limit because the nodes'
+   * own timers aren't scaled.
+   */
   readonly leastScale: number;
 }
 
@@ -153,7 +160,7 @@ export interface NodeProgram {
   readonly capabilities: readonly Capability[];
   /** The faults that the nodes can apply to themselves if the backend can't inject them. */
   readonly applies?: readonly Capability[];
-  /** The variable that sets the number of its threads, which a search varies. */
+  /** The environment variable that sets the number of a node's threads. A search varies that number. */
   readonly threadsVariable?: string;
   /**
    * Set if the nodes work behind a UDP proxy: they communicate over UDP, and use the `relay` and `timeServer` addresses
@@ -175,7 +182,10 @@ export interface NodeProgram {
   readonly usualErrors?: readonly UsualError[];
   /** Patterns for errors that prove a bug, because no fault or load can cause them. `log-errors` fails on these. */
   readonly graveErrors?: readonly RegExp[];
-  /** Matches the error with which a service of a node ends. `log-errors` fails on it if the node runs on. */
+  /**
+   * Matches the error that a node logs when one of its services ends. `log-errors` fails on this error if the node
+   * keeps running.
+   */
   readonly serviceEnded?: RegExp;
   /** Set if `doctor --node-bin` supports this kind of node. */
   readonly hasDoctor?: true;
@@ -220,7 +230,9 @@ export interface NodeProgram {
 export interface PreparedNodes {
   /** Absent if the nodes are of a custom kind. */
   readonly found?: FoundProgram;
-  /** The version by which known bugs are looked up, with `+` and the commit if the program names one. */
+  /**
+   * The version used to look up known bugs. If the program reports a commit, the version ends in `+` and that commit.
+   */
   readonly build?: string;
   /** For a build of the node that nomos-run doesn't know: the known release whose configuration format it accepts. */
   readonly treatedAs?: string;
@@ -243,7 +255,7 @@ export interface PreparedNodes {
   bind(binding: Binding, context: BindContext): Promise<BoundNodes>;
 }
 
-/** The means to talk to running nodes. */
+/** The interface for communicating with running nodes. */
 export interface NodeAccess {
   connect(node: BoundNode, transport: Transport): NodeClient;
   /** The erasure code for blobs. Absent if the nodes store none. */

@@ -63,7 +63,7 @@ export interface AcceptedBlock {
   readonly parent: HeaderId;
   readonly slot: number;
   readonly txs: readonly TxHash[];
-  /** Identifies the lottery win. All blocks that one note leads in one slot have the same value. */
+  /** Identifies the lottery win. All blocks made with the same winning note in the same slot have the same value. */
   readonly win: string;
 }
 
@@ -87,7 +87,9 @@ export interface ServiceClient {
   withdraw(declaration: string): Promise<Reply<null>>;
   /** Sends a transaction through Blend. Returns the node's reason if it refuses, and otherwise null. */
   disperse(tx: SealedTx): Promise<string | null>;
-  /** Returns null if the node has no ledger for this block. Without a block, it reads the tip. */
+  /**
+   * Returns the gas prices at a block, by default at the tip. Returns null if the node has no ledger for that block.
+   */
   gasPrices(block?: HeaderId): Promise<GasPrices | null>;
   /** Returns null if the node lacks the block. */
   operations(block: HeaderId): Promise<readonly BlockOperation[] | null>;

@@ -5,7 +5,10 @@ export interface Stopping {
   readonly signal: "SIGTERM" | "SIGINT";
   /** The time between the signal and SIGKILL, in ms. */
   readonly graceMs: number;
-  /** The exit code of a clean stop. Code 0 and an end by the signal itself are always clean. */
+  /**
+   * The exit code of a clean stop. A stop also counts as clean if the node exits with code 0, or if the signal itself
+   * ends the process.
+   */
   readonly code: number;
 }
 

@@ -3,7 +3,10 @@ import { derivedWallets } from "../chain/derived-wallets.ts";
 import type { Plan } from "../plan.ts";
 import type { NodeKind } from "./node-kind.ts";
 
-/** Caps the numbered wallets offered to nodes. A plan can have 100,000, and each embedded node derives their keys. */
+/**
+ * The maximum number of numbered wallets that nodes are given. A plan can have 100,000 wallets, and each embedded node
+ * has to derive the keys of all that it is given.
+ */
 export const MOST_OFFERED = 100;
 
 /** A wallet that the scenario names with `.wallet`. Every node can pay from it. */
@@ -29,7 +32,10 @@ export function namedWalletsOf(plan: Plan, { chain }: NodeKind): OfferedWallet[]
   }));
 }
 
-/** Returns the first numbered wallets, from which nodes pay too. */
+/**
+ * Returns the numbered wallets that nodes can pay from, besides the named ones. These are the first `MOST_OFFERED` at
+ * most.
+ */
 export function numberedWalletsOf(plan: Plan, { chain }: NodeKind): Pick<OfferedWallet, "name" | "publicKey">[] {
   if (!chain?.namedWallets) return [];
   const count = Math.min(plan.wallets.count, MOST_OFFERED);

@@ -18,7 +18,7 @@ export class StatusError extends CodedError {
   }
 }
 
-/** An answer was given up, because it is longer than any that the run reads. */
+/** Thrown when the run stops reading an answer because it exceeds the size limit. */
 export class LongAnswerError extends CodedError {
   readonly status: number;
 

@@ -17,7 +17,10 @@ export function freshQuery(formatted: string, maxAgeMs: number): string {
   const onlyFresh = (expression: string, selector: string) =>
     `(${expression} and last_over_time(${selector}[${Math.max(1, Math.floor(maxAgeMs))}ms] @ end()))`;
   const written: string[] = [];
-  /** One entry per open parenthesis: where its function begins in `written`, and the range selector that it takes. */
+  /**
+   * One entry per open parenthesis. `from` is the index in `written` at which the function call begins, and `ranged` is
+   * the call's range selector.
+   */
   const calls: { readonly from: number; ranged?: string }[] = [];
   for (let i = 0; i < tokens.length; i++) {
     let token = tokens[i] ?? "";

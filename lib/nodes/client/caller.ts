@@ -88,7 +88,10 @@ export class Caller {
     }
   }
 
-  /** Tells the transport if an answer or a stream's line has an unknown format. Returns the difference, if any. */
+  /**
+   * Notifies the transport if an answer or a stream's line has an unknown format. Returns how the format differs, or
+   * null if it is known.
+   */
   tellForm(route: AnswerForm, text: string): string | null {
     const difference = unknownForm(route, text);
     if (difference) this.transport.onUnknownForm?.(`${route.method} ${route.path}`, difference);

@@ -28,7 +28,7 @@ class UndiciTransport implements Transport, ExchangeOwner {
   readonly #deadlines: Deadlines;
   readonly #interruptions = new Interruptions();
   readonly #origins: Readonly<Record<NodeRequest["server"], string>>;
-  /** The prefix of each path, if a proxy serves the node below a path. */
+  /** The path prefix for each server's requests, if a proxy serves the node under a subpath. */
   readonly #prefixes: Readonly<Record<NodeRequest["server"], string>>;
   readonly #pools: Readonly<Record<NodeRequest["server"], Pool>>;
   readonly #streams: Partial<Record<NodeRequest["server"], Pool>> = {};

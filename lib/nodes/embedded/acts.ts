@@ -11,7 +11,7 @@ import type { Act, BuiltTx, ChainOperations } from "../../model/operations.ts";
 import type { Plan } from "../../model/plan.ts";
 import { walletNamed } from "./named-keys.ts";
 
-/** A request holds 10 MiB, and JSON needs up to four characters for a byte. */
+/** The largest message. A request is limited to 10 MiB, and JSON needs up to four characters per byte. */
 const MESSAGE_BYTES = 2 * 2 ** 20;
 const SUBMIT_MS = 15_000;
 const NO_ROOM = /^Mempool is (half )?full/;

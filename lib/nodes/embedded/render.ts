@@ -26,7 +26,7 @@ export interface RenderRequest {
   readonly binding: Binding;
   readonly genesis: Genesis;
   readonly node: PlannedNode;
-  /** Conditions of faults that apply from its start; none by default. */
+  /** The fault conditions that apply from the node's start; none by default. */
   readonly conditions?: NodeConditions;
 }
 
@@ -112,7 +112,10 @@ export function checkPatch(patch: Json): { field: string; message: string; hint:
   return { field, message: fault.message, hint };
 }
 
-/** The request timeout is 15 slots, normally of 2 s. It grows with the slot, as a dispersal may take ten slots. */
+/**
+ * Returns a request timeout of 15 slots if slots are longer than the usual 2 s. The timeout must grow with the slot
+ * length, because a dispersal may take ten slots.
+ */
 function answerLimit({ consensus: { slotMs } }: Plan): { readonly timeoutMs?: number } {
   return slotMs > 2_000 ? { timeoutMs: 15 * slotMs } : {};
 }

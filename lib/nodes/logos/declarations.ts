@@ -40,7 +40,10 @@ export function encodeDeclaration(declared: Declared): Uint8Array {
   return out.id(declared.provider_id).id(declared.zk_id).id(declared.note).finish();
 }
 
-/** The settings that tell a node its declaration, which it needs to prove its activity. Older nodes take the id. */
+/**
+ * The names of the setting that gives a node its own declaration. The node needs the declaration to prove its activity.
+ * Older nodes take only the declaration's id.
+ */
 export type ProviderSetting = "declaration" | "declaration_id";
 
 /** Returns a provider's settings. The declaration's id is a guess, which the run corrects once the node lists it. */

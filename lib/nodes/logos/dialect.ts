@@ -74,7 +74,8 @@ const V0_3_1: GenesisForm = { ...V0_3_0, isVersioned: false, noteField: "service
 
 const USUAL: NodeDialect = { keyRule: "direct", second: "1.000000000", choosesProtocol: true };
 /**
- * The formats of a node's own file to try on a build whose genesis and deployment file nomos-run doesn't write itself.
+ * The formats of a node's own configuration file. They are tried on a build if nomos-run doesn't write that build's
+ * genesis and deployment file itself.
  */
 export const NODE_DIALECTS: readonly NodeDialect[] = [USUAL, { ...USUAL, second: "1s" }];
 
@@ -96,7 +97,10 @@ const BEFORE_UNCLES = (["uncle_reference_window_in_block", "window_absorption_pa
 );
 const REWARDS = changed(UNCLES, { hasRewards: true });
 const ERA = changed(REWARDS, { hasEras: true }, { genesis: V0_3_1 });
-/** The format of durations changed between two releases. The node's `--check-config` shows which one each file has. */
+/**
+ * The format of durations changed between two releases. The node's `--check-config` shows which format a build expects
+ * in each file.
+ */
 const ERAS = [ERA, changed(ERA, { slot: "1s" }, { second: "1s" }), changed(ERA, { slot: "1s" })];
 const ECONOMY = NODE_DIALECTS.map(({ second }) =>
   changed(

@@ -8,8 +8,8 @@ const KDF = elementOf("KDF");
 const NULLIFIER_KDF = elementOf("NF_KDF_V1");
 
 /**
- * The all-zero secret key, which is also its name in a node's key store. Proofs pad their key list with it. A wallet
- * refuses to prove for an empty list, but a proof for only this key is equivalent.
+ * The all-zero secret key. A node's key store also uses this value as the key's name. Proofs pad their list of keys
+ * with it. A wallet refuses to make a proof for an empty list, but a proof for only this key is equivalent.
  */
 export const PADDING_KEY = "00".repeat(32);
 

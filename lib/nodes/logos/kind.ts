@@ -16,7 +16,10 @@ import { logosSuggestions, logosValidationErrors } from "./restrictions.ts";
 import { logosSource } from "./source.ts";
 import { LOGOS_GRAVE_ERRORS, LOGOS_SERVICE_ENDED, LOGOS_USUAL_ERRORS } from "./usual-errors.ts";
 
-/** Keys of the deployment file that the plan's deadlines and verdicts rely on, and what to do instead of a patch. */
+/**
+ * The keys of the deployment file that a patch must not change, because the plan's deadlines and verdicts rely on them.
+ * Each maps to a hint on what to do instead.
+ */
 const PLANNED_KEYS: Readonly<Record<string, string>> = {
   security_param: "Call securityParam(...) in topologyWith.",
   slot_activation_coeff: "Call activeSlotCoeff(...) in topologyWith.",

@@ -12,7 +12,10 @@ const oneOf = (...values: readonly string[]) => ({ pattern: `^(?:${values.join("
 /** The routes that read the wallet's state at a block. */
 const AT_BLOCK = oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers");
 
-/** The other reasons for which the node refuses a stored block. An unknown reason may be a rewording. */
+/**
+ * The reasons for refusing a stored block that don't point to the bug `uncle-after-restart`. An unlisted reason may be
+ * a reworded form of that bug's reason.
+ */
 const OTHER_REASONS =
   "ParentMissing|FutureBlock|AlreadyApplied|Ledger|Consensus|Serialisation|InvalidBlock|Storage|Mempool|HeaderIdNotFound|ParentIdNotFound|NotStrictlyOlder|OnChain|InvalidSlot|InvalidSignature|InvalidProof";
 
@@ -70,7 +73,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
-    // The node joins the final blocks of its database to the path from its last final block, and both have that block.
+    // The node concatenates the final blocks in its database with the path that starts at its last final block. Both
+    // parts contain that last final block.
     id: "final-block-served-twice",
     title: "a download that begins below the node's last final block has that block twice",
     expectation: "test-peer",
@@ -99,8 +103,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "mute-after-restart",
     // The node's peers must still have the old connection, which QUIC keeps for 10 s.
     where: { downMs: { atMost: 10_000 } },
-    // If all its links are dead, a transaction is stuck within the first few slots. If only one is, the other
-    // neighbours relay the node's transactions for as long as they run.
+    // If all the node's links are dead, a transaction gets stuck within the first few slots. If only one link is dead,
+    // the other neighbours relay the node's transactions, so one gets stuck only after they stop.
     anyOf: [{ slotsBefore: { atMost: 10 } }, { lacksRelay: true }],
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
@@ -139,8 +143,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: AUGUST_2026,
   },
   {
-    // Every stop ends in a panic, whose hook calls `exit`. That destroys the thread pool of rapidsnark, and blocks for
-    // ever if a proof is waiting for the pool.
+    // Every stop ends in a panic, and the panic hook calls `exit`. That call destroys the thread pool of rapidsnark,
+    // and hangs for ever if a proof is waiting for the pool.
     id: "exit-during-proof",
     title: "a node that is stopped while it makes a proof can hang in its exit, until it is killed",
     expectation: "clean-stop",

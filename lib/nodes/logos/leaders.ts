@@ -50,14 +50,14 @@ export class Leaders {
     }
   }
 
-  /** Notes the keys that a node gets from a patch of its configuration. */
+  /** Records the keys that a configuration patch gives to a node. */
   notePatch(node: string, patch: string): void {
     for (const { secret, holders } of this.#owners.values()) if (patch.includes(secret)) holders.add(node);
   }
 
   /**
    * Returns the nodes that have the key of a block's winning note. The list is empty if no note can have won the block,
-   * and null if that is unknown. It must get each block once, and after its parent.
+   * and null if that is unknown. Call it once for each block, and after the block's parent.
    */
   of({ slot, election }: BlockOutline): readonly string[] | null {
     if (!election) return null;

@@ -14,13 +14,16 @@ export const WALLET_TIMEOUT_MS = 15_000;
 /** The maximum fee, in units. The price rises every epoch; this covers the longest inscription after 80 epochs. */
 const MAX_FEE = 100_000_000;
 
-/** Returns the operation that writes a message with the key of all channels. */
+/** Returns the operation that writes a message to a channel. All channels use the same signing key. */
 export function inscribeOp({ channel, parent, inscription }: NonNullable<TxDraft["message"]>): InscribeOp {
   const payload = { channel_id: channel, inscription: bytesToHex(inscription), parent, signer: channelSigner().key };
   return { opcode: 17, payload };
 }
 
-/** Returns the id of a channel's last message, or null if it has none. Releases 0.2 then answer with status 500. */
+/**
+ * Returns the id of a channel's last message, or null if it has none. The 0.2 releases answer with status 500 for a
+ * channel without messages.
+ */
 export async function channelTip(caller: Caller, id: ChannelId, options?: CallOptions): Promise<MessageId | null> {
   const answer = await caller.tryCall(LOGOS_ROUTES.channel, { id }, options);
   if ("value" in answer) return answer.value.tip_message;

@@ -12,7 +12,9 @@ export const LOG_LINES = {
 /** Returns true if an assumption that `doctor` checks concerns only the wording of the node's log. */
 export const isOfWording = (assumption: string): boolean => Object.hasOwn(LOG_LINES, assumption);
 
-/** Returns what a run can't test on a build that breaks these assumptions, as far as they are about its log. */
+/**
+ * Returns what a run can't test on a build that breaks these assumptions. Only assumptions about the node's log count.
+ */
 export function untestedWithout(broken: readonly string[]): string[] {
   return Object.entries(LOG_LINES).flatMap(([name, what]) => (broken.includes(name) ? what : []));
 }

@@ -48,8 +48,8 @@ export function peeringConfig(binding: Binding, node: string, dialled: readonly 
     // Turn off the cache of peer addresses. Peers announce their real addresses, and a node that remembered them would
     // bypass the proxies that inject link faults.
     identify: { cache_size: 0 },
-    // Peer discovery can't be turned off, and public addresses enter its table even with manual inserts. A packet limit
-    // of one byte disables it, because no request fits.
+    // Kademlia has no setting that turns peer discovery off, and public addresses enter its routing table even with
+    // manual inserts. So limit its packets to one byte, which is too small for any request.
     kademlia: { kbucket_inserts: "manual", periodic_bootstrap_interval_secs: 0, max_packet_size: 1 },
   };
   return { network: { backend: { swarm, initial_peers: dialled.map((peer) => addressOf(binding, node, peer)) } } };

@@ -13,7 +13,7 @@ import type { LogosProgram } from "./program.ts";
 /** The tools that make test copies. */
 export interface CopyTools {
   readonly cacheFolder: string | null;
-  /** Starts nodes of a new copy. Returns how they fail, or null if they work. */
+  /** Starts nodes from a new test copy. Returns a description of how they fail, or null if they work. */
   flawOf(copy: LogosProgram): Promise<string | null>;
 }
 
@@ -70,7 +70,10 @@ export function withoutDevProofs(asked: Plan["proofs"], reason: string): Objecti
     : { warnings: [problem(message, COST)] };
 }
 
-/** Refuses dev proofs for an image while planning, because a run asks an image only after its backend has started. */
+/**
+ * Refuses a plan that demands dev proofs from an image. This is checked during planning, because a run inspects an
+ * image only after its backend has started.
+ */
 export function imageValidationErrors(plan: Plan, sourceOf: () => ProgramSource): readonly ValidationError[] {
   const source = plan.proofs === "dev" ? sourceOf() : undefined;
   return (source?.type === "image" && withoutDevProofs("dev", `${source.name} is an image`).validationErrors) || [];

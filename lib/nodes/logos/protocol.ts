@@ -33,7 +33,7 @@ const patchOf = ({ chain }: Plan) => JSON.stringify(chain?.deploymentPatch ?? {}
  */
 export const patchesGas = (plan: Plan) => patchOf(plan).includes('"gas_profile"');
 
-/** Returns true if a patch replaces the genesis or the slots that the run has written. */
+/** Returns true if a patch overrides the genesis block or the slot length that the run has configured. */
 export const patchesGenesis = (plan: Plan) => /"(?:genesis_block|slot_duration\w*)"/.test(patchOf(plan));
 
 export const logosProtocol: ChainProtocol & { readonly storesWithinMs: number } = {

@@ -126,8 +126,8 @@ function* genesisValidationErrors(plan: Plan): Iterable<ValidationError> {
 }
 
 /**
- * Reports an error if the wallets hold too much of the lottery's stake. All stakes may be raised, since a test only
- * needs their ratio.
+ * Reports an error if the wallets hold too much of the lottery's stake. A fix may raise all stakes, because a test
+ * depends only on their ratio.
  */
 function* fundsValidationErrors(tokens: number, stake: number): Iterable<ValidationError> {
   const weight = (tokens * UNITS_PER_TOKEN) / UNITS_PER_STAKE;
@@ -175,7 +175,10 @@ function workloadValidationErrors({ workloads }: Plan): ValidationError[] {
   });
 }
 
-/** Replaces a workload of blobs with one of inscriptions of the same rate and size, and judges those instead. */
+/**
+ * Replaces a blob workload with an inscription workload of the same rate and size. The plan then checks inscriptions
+ * instead of blobs.
+ */
 function withInscriptions(plan: Plan, name: string): Plan {
   const workloads = plan.workloads.map((workload) => {
     if (workload.name !== name) return workload;

@@ -36,7 +36,7 @@ export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.
 /** Older releases name no phase. */
 export const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
 
-/** Returns the calls of a client that concern the chain's definition: its providers and its genesis. */
+/** Returns the client methods that read the chain's providers and its genesis state. */
 export function definitionCalls(
   caller: Caller,
 ): Pick<NodeClient, "declarations" | "blendRole" | "awaitsGenesis" | "startPhase"> {

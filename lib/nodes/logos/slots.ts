@@ -37,7 +37,10 @@ const inErasSchema = v.object({
   ),
 });
 
-/** If eras differ in their slots, slot 0 is placed as if all slots had been as long as the present ones. */
+/**
+ * Reads the slot timing of a chain with eras. If their slot lengths differ, it computes the time of slot 0 as if all
+ * slots had the current length.
+ */
 function ofEras(time: v.InferOutput<typeof inErasSchema>): ReportedSlots {
   const eras = Object.entries(time.era_timings).filter(([first]) => Number(first) <= time.current_epoch);
   const slotMs = eras.at(-1)?.[1].slot_duration ?? null;

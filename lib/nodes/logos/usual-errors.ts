@@ -10,7 +10,7 @@ const BROKEN =
  */
 export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   { name: "missing parent", pattern: /^(?:Failed to process|Error processing) block: ParentMissing\b/ },
-  // A leader that catches up can finalise past its old tip while it makes a block on that tip.
+  // A leader that is catching up may build a block on its old tip, and meanwhile finalise a block above that tip.
   { name: "missing parent", pattern: /^Failed to apply our own proposed block \S+ \w+\(Cryptarchia\(ParentMissing\b/ },
   { name: "repeated block", pattern: /^(?:Failed to process|Error processing) block: AlreadyApplied\b/ },
   {

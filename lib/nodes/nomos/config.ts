@@ -99,13 +99,13 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
         },
       },
       network: {
-        // In a new network, a node with download peers exits because none of them has blocks yet. A node that starts
-        // later needs them, or it begins its own chain.
+        // Give download peers only to a node that starts late, which would otherwise begin its own chain. In a new
+        // network, a node with download peers exits because none of them has blocks yet.
         bootstrap: {
           ibd: {
             peers: isLate ? peers.map((peer) => peerId(peer.keys.identity.public)) : [],
-            // Shorten the delay for a node that joins late. A node exits if its peers go down before its last download,
-            // so it must finish quickly.
+            // Shorten the delay so that a late node finishes its download quickly. The node exits if its peers go down
+            // before then.
             delay_before_new_download: asNumbers(isLate ? 1 : 10),
           },
         },

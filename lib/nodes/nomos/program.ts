@@ -155,7 +155,7 @@ async function findKzgFile(place: string): Promise<string> {
   });
 }
 
-/** Has a program check a sample configuration, and returns its version. */
+/** Runs a program to check a sample configuration, and returns the program's version. */
 async function checkProgram(role: Role, path: string, image: NodeImage | undefined, env: Variables): Promise<string> {
   const { name, variable } = PROGRAMS[role];
   const ask = askProgram(path, image, env);

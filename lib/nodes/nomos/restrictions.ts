@@ -13,8 +13,8 @@ export const REST_MS = 17_000;
 /** The usual time from stopping a node until it follows the chain again: its downtime, plus 12 to 19 s to catch up. */
 const RESTART_MS = 40_000;
 /**
- * The percentage of share copies that may be missing. Five healthy nodes lacked up to 4 of 45, whereas one node that
- * keeps no shares would make a fifth go missing.
+ * The percentage of share copies that may be missing. Five healthy nodes lacked up to 4 of 45 copies. If one of five
+ * nodes kept no shares, 20 % would be missing.
  */
 const MISSING_COPIES_PERCENT = 10;
 /** Each node's file lists every wallet, and the node reads it slowly. */

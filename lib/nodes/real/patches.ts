@@ -31,7 +31,8 @@ export async function patchValidationErrors(
 ): Promise<readonly ValidationError[]> {
   const patched = nodes.filter(({ configPatch }) => configPatch !== undefined);
   const validationErrors: ValidationError[] = [];
-  // Large networks often give all nodes the same patch, and each question starts a process or a container.
+  // Check each distinct patch only once. Large networks often give all nodes the same patch, and each check starts a
+  // process or a container.
   for (const alike of Map.groupBy(patched, ({ role, configPatch }) => JSON.stringify([role, configPatch])).values()) {
     const [first] = alike;
     const defect = first && (await defectOf(first.configPatch ?? {}, trialOf(first)));
@@ -63,8 +64,8 @@ async function complaintOf(patch: Json, { ask, args, files }: PatchTrial): Promi
 }
 
 /**
- * Returns the path of the key that causes a complaint. Not every program names the key of a wrong value, so this tries
- * the patch's keys one at a time, and follows the one that gives the same complaint alone.
+ * Returns the path of the key that causes an error. Not every program names that key, so this tries the patch's keys
+ * one at a time, and descends into the one that reproduces the error.
  */
 async function keyOf(patch: Json, complaint: string, complain: Complain): Promise<readonly string[]> {
   if (!isObject(patch)) return [];

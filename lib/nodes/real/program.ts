@@ -41,7 +41,7 @@ export async function buildOf(
   wanted: WantedProgram,
 ): Promise<{ readonly version: string; readonly commit: string | undefined }> {
   const answer = await ask(["--version"]);
-  // After a failure, standard error has a complaint, which may begin with the program's name too.
+  // Ignore standard error after a failure, because an error message may also begin with the program's name.
   const lines = linesOf(answer?.stdout, answer?.code === 0 ? answer.stderr : "");
   const line = lines.find((each) => each.startsWith(`${wanted.name} `));
   if (line === undefined) throw await diagnose(path, answer, wanted);

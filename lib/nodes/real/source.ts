@@ -11,7 +11,10 @@ interface Named {
   readonly image: string | undefined;
 }
 
-/** Decides where the program comes from. A flag beats the variables, and containers prefer an image to a file. */
+/**
+ * Decides where the program comes from. A flag overrides the environment variables. Container backends prefer an image
+ * to a file.
+ */
 export function programSource({ deployer }: Plan, { flag, file, image }: Named): ProgramSource {
   if (flag === undefined && image !== undefined && !runsIn(deployer, "processes"))
     return { type: "image", name: image };

@@ -55,7 +55,7 @@ export function tracingOf(
   const url = "an http or https URL without a password, because it is saved in the run folder";
   const filters = read("logFilter", filtersOf, "a list such as libp2p=warn,cryptarchia=debug");
   const interval = read("metricsInterval", (text) => /^\d+$/.exec(text)?.[0], "a whole number of milliseconds");
-  // A node applies its level before its filters, so the default is the most verbose level of any filter.
+  // Default to the most verbose level of any filter, because a node applies its overall log level before its filters.
   const asked = LEVELS.findLast((level) => Object.values(filters ?? {}).includes(level));
   return {
     level: read("logLevel", levelOf, "error, warn, info, debug or trace") ?? asked ?? "INFO",

@@ -7,7 +7,7 @@ import { DEFAULT_DEPLOYER } from "../choose.ts";
 import { unknownProgram } from "../topology/programs.ts";
 import type { CheckContext } from "./context.ts";
 
-/** Checks that the backend and the node kind can run the plan's programs, and that these differ. */
+/** Checks that the backend and the node kind can run the plan's programs, and that no two programs are the same. */
 export function checkPrograms(context: CheckContext): ValidationError[] {
   const { plan, deployer, nodeKind } = context;
   const { programs = [], topology } = plan;

@@ -1,4 +1,4 @@
-/** The parts that run a user's own program, as a service or as the nodes of a custom kind. */
+/** Helpers for running a user's own program, as a service or as the nodes of a custom kind. */
 
 import type { CodedError } from "../../core/errors.ts";
 import type { NodeClient, Transport } from "../../model/node/node-client.ts";

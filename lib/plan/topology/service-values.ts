@@ -1,4 +1,6 @@
-/** Reads the values that a service is started with. Those that functions return are only known during the run. */
+/**
+ * Reads the values that a service is started with. A value that is given as a function is known only during the run.
+ */
 
 import { isNot, isPlainObject, type Read } from "../read.ts";
 import { shown } from "../shown.ts";

@@ -20,8 +20,8 @@ export interface Chart {
   readonly unit: "" | "ms" | "%" | "MiB";
   readonly limits: readonly Limit[];
   /**
-   * Set for the chart of a metric, whose values may be fractions, negative, or all 0. It shows even far-off limit
-   * lines.
+   * Set for the chart of a metric, whose values may be fractions, negative, or all 0. Such a chart shows limit lines
+   * even if they are far from the data.
    */
   readonly isMetric?: true;
 }

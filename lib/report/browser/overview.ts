@@ -64,7 +64,7 @@ function causesOf({ title, counts, facts, quoted, source, lines }: ShownFailure,
   return parts.length === 0 ? [] : [h("div", { className: "causes", tabIndex: 0 }, h("h2", {}, title), ...parts)];
 }
 
-/** The causes of the verdict in short, and a mark for each expectation. */
+/** Shows a summary of the verdict's causes, and a status mark for each expectation. */
 export const findings: Summary = (run, links) => {
   const passed = run.expectations.filter(({ outcome }) => outcome === "passed");
   const empty = run.expectations.filter(({ outcome }) => outcome === "not judged").length;

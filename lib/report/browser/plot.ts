@@ -22,10 +22,10 @@ const ROUND_MS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500].concat(
 const WHOLE = Array.from({ length: 10 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
 const ANY = Array.from({ length: 28 }, (_, i) => [1, 2, 5].map((digit) => Number(`${digit}e${i - 9}`))).flat();
 
-/** The lines of these charts end at the top right, so the label of a limit is on the left. */
+/** In these charts the lines rise to the top right, so limit labels go on the left. */
 const RISING: ReadonlySet<Chart["name"]> = new Set(["heights", "transactions", "refusals", "blobs"]);
 
-/** A time in which a chart's background has a colour. */
+/** A time span that is shaded in a chart's background. */
 export interface Band extends Span {
   readonly colour: string;
 }

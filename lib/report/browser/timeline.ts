@@ -34,7 +34,7 @@ export function explainingView(axis: TimeAxis, links: Links): View {
     const figure = labelled(chart, run, axis, within, links);
     within.replaceChildren(figure, ...lanes);
     const drawn = plot(chart, figure, { height: 200, peak: peakOf(chart), axis, bands: bandsOf(run) });
-    // The chart takes the room that the first screen has left, which depends on its legend.
+    // Size the chart to fill the rest of the first screen. That space depends on the height of the chart's legend.
     const bottom = (lanes.at(-1)?.getBoundingClientRect().bottom ?? 0) + scrollY - drawn.root.clientHeight;
     const height = Math.max(150, Math.min(340, Math.floor(innerHeight - bottom - 28)));
     if (innerWidth >= 900) drawn.setSize({ width: drawn.width, height });

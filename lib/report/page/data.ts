@@ -189,7 +189,10 @@ export interface Series {
   readonly percentiles: Readonly<Record<string, number | null>>;
   /** Duration histograms by title. Their `times` are the midpoints of equally wide bins. */
   readonly histograms: Readonly<Record<string, Lines>>;
-  /** How long the nodes of the first lanes had been behind the network's height, over time. */
+  /**
+   * How long each node had been behind the network's height, over time. Covers only the nodes in the first timeline
+   * rows.
+   */
   readonly lag: Lines;
   /** The resident memory of the largest node, in MiB. */
   readonly memory: Lines;

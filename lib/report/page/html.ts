@@ -8,11 +8,11 @@ import { STYLE } from "./style.ts";
 /** The parts of a page that is one file. */
 interface Page {
   readonly title: string;
-  /** CI servers often block scripts in the artifacts that they show, so this must have the verdict. */
+  /** The body must show the verdict without the script, because CI servers often block scripts in artifacts. */
   readonly body: Html;
   /** The only script that may run. */
   readonly script?: string;
-  /** The script finds it as JSON in the element `#data`. */
+  /** Data for the script, embedded as JSON in the element `#data`. */
   readonly data?: object;
   /** True if the script may ask the page's server for updates. */
   readonly isLive?: boolean | undefined;

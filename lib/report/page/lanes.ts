@@ -6,7 +6,10 @@ import type { Span } from "../../model/evidence/span.ts";
 import { buildText } from "../../model/programs.ts";
 import type { Lane } from "./data.ts";
 
-/** Returns, for each node, the times from when the network reached a height until the node did. */
+/**
+ * Returns the periods in which each node lagged. Each lasts from when the network reached a height until the node
+ * reached it.
+ */
 export function lagsOf({ nodes, end }: History): ReadonlyMap<string, readonly Span[]> {
   const reached = new Map(nodes.map((node) => [node.name, reachedBy(node)]));
   const common = commonRises(reached);
@@ -72,7 +75,8 @@ function programSpans(starts: NonNullable<NodeHistory["programs"]>, end: number)
 }
 
 /**
- * Returns true if a node's silence is explained by its being down or paused. The silence's start is only an estimate.
+ * Returns true if a node didn't answer because it was down or paused. Allows a tolerance, because the start of such a
+ * silence is only an estimate.
  */
 function isExplained({ cause, from, to }: Absence, all: readonly Absence[]): boolean {
   const covers = (other: Absence) =>

@@ -4,14 +4,15 @@ import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { type ShownLimit, showLimit } from "../metrics.ts";
 
 /**
- * Pairs the metrics of a custom check that failed with its limits, by their names. Only the page uses this guessed
- * pairing: the terminal keeps the author's summary, and a search keeps the names of its findings.
+ * Pairs the metrics of a failed custom check with its limits by name. Only the page uses this guessed pairing: the
+ * terminal keeps the author's summary, and a search keeps the names of its findings.
  */
 export function ownLimitsOf(judged: JudgedExpectation): readonly ShownLimit[] {
   if (judged.outcome !== "failed" || BUILT_IN_EXPECTATIONS.has(judged.kind)) return [];
   const names = Object.keys(judged.limits);
   const bounds = names.map((name): Bound => {
-    // If there is only one limit, it must be the broken one, which shows whether it is a minimum or a maximum.
+    // If there is only one limit, it must be the broken one. So it is a minimum if the metric is below it, and
+    // otherwise a maximum.
     const isMinimum = names.length === 1 && Number(judged.figures[name]) < Number(judged.limits[name]);
     return [name, isMinimum ? "at least" : "at most", name];
   });

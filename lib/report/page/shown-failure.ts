@@ -52,7 +52,8 @@ export function shownFailure(
   history: History,
 ): ShownFailure | null {
   const [worstFailure] = failures;
-  // Skip a check that has only its summary, which the verdict's sentence already shows, in favour of the next failure.
+  // Prefer the next failure if a check has nothing but its summary, because the verdict's sentence already shows that
+  // summary.
   const first = failures.find((one) => one.outcome === worstFailure?.outcome && !isBare(one)) ?? worstFailure;
   if (!first) return null;
   const { facts = [], quoted = [], source } = first;
@@ -61,7 +62,7 @@ export function shownFailure(
   const tally = (judged?.outcome === "failed" ? talliesOf(judged, () => history) : []).find(
     ({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null,
   );
-  // Leave out the lines that the page shows elsewhere: a failed step's first two, and the counts that the bars show.
+  // Leave out what the page shows elsewhere: the first two lines of a failed step, and the counts in the bar chart.
   const told = [
     ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),
     tally && tallyText(tally, history)[0],

@@ -61,7 +61,10 @@ function keyMetricsOf({ report, events }: RunRecord): readonly KeyMetric[] {
   return report && "stages" in report ? keyMetrics(report, events) : [];
 }
 
-/** Returns the metrics of the first screen: the key metrics with their limits, after any others that broke a limit. */
+/**
+ * Returns the metrics for the first screen. Other metrics that broke a limit come first, then the key metrics with
+ * their limits.
+ */
 export function tilesOf(record: RunRecord, history: History, series: Series): readonly ShownMetric[] {
   const margins = worstFirst(record).flatMap(marginsOf);
   const judged = keyMetricsOf(record).map(

@@ -28,8 +28,8 @@ export function keptLines(folder: string, file: string): readonly string[] | nul
   const parts = file.split("/");
   const kept = parts
     .map((_, from) => attempt(() => realpathSync(join(root, ...parts.slice(from)))))
-    // Accept only paths inside the run's folder. It may come from somebody else, and must not make the page quote other
-    // files.
+    // Accept only paths inside the run folder. The folder may come from somebody else, and must not be able to make the
+    // page quote other files.
     .find((path) => path?.startsWith(root + sep));
   return kept ? attempt(() => readRegular(kept).split("\n")) : null;
 }

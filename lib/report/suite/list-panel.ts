@@ -71,7 +71,10 @@ const FIRST_SILENCE_MS = 30_000;
 /** CI services end a job that is silent for ten minutes. */
 const LONGEST_SILENCE_MS = 300_000;
 
-/** Breaks a long silence with one line. The pauses double, so that these lines don't bury the results. */
+/**
+ * Prints a status line after a long time without output. The interval doubles each time, so that these lines don't bury
+ * the results.
+ */
 export function loggedPanel(screen: Screen, clock: Clock, status: () => ListStatus): ListPanel {
   let silenceMs = FIRST_SILENCE_MS;
   let lastAt = clock.now();

@@ -20,8 +20,8 @@ import { serveControl } from "./server.ts";
 /** Adds the proxies that the `partition` and `delay` commands need, so that a scenario doesn't have to enable them. */
 export function withControl(resolved: ResolvedPlan, deployer: Deployer, kind: NodeKind): ResolvedPlan {
   const { allowed = [], chain, services } = resolved.plan;
-  // Add the proxies only where they can't break the deployment. With containers, they would need a Docker Engine on
-  // this machine. Nodes on Kubernetes that can't use them would need enforced NetworkPolicies.
+  // Add the proxies only where they can't break the deployment. With containers, proxies need a Docker Engine on this
+  // machine. On Kubernetes, nodes that can't use proxies need enforced NetworkPolicies instead.
   const isHarmless =
     runsIn(deployer.name, "processes") || (runsIn(deployer.name, "pods") && kind.program.worksWithRelays);
   // Leave the proxies out if nodes must discover peers, which they can't behind proxies, or if Blend traffic would

@@ -126,7 +126,7 @@ async function textOf(request: IncomingMessage): Promise<string> {
   throw refusal("SIZE", `the body has ${bytes} bytes, and the limit is ${MAX_BODY_BYTES}`, "Send a smaller body.");
 }
 
-/** Ignores the content type, because `curl -d` sends that of a form. */
+/** Ignores the content type, because `curl -d` labels every body as form data. */
 function bodyOf(call: CallName, text: string): unknown {
   const schema = CONTROL_CALLS[call].body;
   const fields = Object.keys(schema.entries);

@@ -95,9 +95,9 @@ export class ClusterFeed implements BlockFeed {
   }
 
   /**
-   * Asks one node after the other for the branches that it knows. Polling tips is not enough: of two blocks that
-   * compete within a slot, it usually shows only one. Nodes report a branch for as long as finality takes, so asking
-   * one node at a time is enough.
+   * Asks the nodes in turn for the branches that they know. Polling tips is not enough, because it usually shows only
+   * one of two blocks that compete in a slot. Nodes report a branch for as long as finality takes, so asking one node
+   * at a time is enough.
    */
   async #followBranches(signal: AbortSignal): Promise<void> {
     for (let turn = 0; !signal.aborted; turn++) {

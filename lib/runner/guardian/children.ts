@@ -80,7 +80,7 @@ export class Children {
     // Pause the node's child processes too, as a container would. A database's workers would otherwise keep answering.
     if ((signal === "SIGSTOP" || signal === "SIGCONT") && this.#living.has(pid)) signalGroup(pid, signal);
     if (signal !== "SIGINT") return this.#living.get(pid)?.process.kill(signal) ?? false;
-    // A shell that wraps the program ignores SIGINT while it waits, so the whole group gets it, as from a terminal.
+    // Signal the whole group, as a terminal does, because a shell that wraps the program ignores SIGINT while it waits.
     if (this.#living.has(pid)) signalGroup(pid, signal);
     return this.#living.has(pid);
   }

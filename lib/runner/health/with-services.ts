@@ -21,7 +21,7 @@ export function withServices(nodes: Health, { clock, plan, recorder }: Run, clus
 
   /**
    * Runs a service's health check after each of its starts. Only that check records the service as ready, and custom
-   * code may start a service without running it.
+   * code may start a service without calling the check.
    */
   const follow = async (name: string, signal: AbortSignal) => {
     for (let readyStart = 0; !signal.aborted; await pause(clock, FOLLOW_MS, signal)) {

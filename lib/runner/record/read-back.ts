@@ -42,8 +42,8 @@ export async function withReadBack(
 }
 
 /**
- * Verifies the settings of each node that steps start, and of the first node of each program that starts later. The
- * ledger isn't compared, because it may have changed by then. Later starts are left to the run's checks.
+ * Verifies a node's settings when steps first start it, or when it is the first to run a program later in the run. The
+ * ledger isn't compared, because it may have changed by then. The run's checks cover all other starts.
  */
 export function readBackOnceStarted(run: Run, network: Network): void {
   const { access, cluster } = network;

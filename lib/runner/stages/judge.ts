@@ -102,8 +102,8 @@ const AFTER_THE_RUN: readonly RunEvent["type"][] = [
 ];
 
 /**
- * Returns the events up to the judge stage. From the final shutdown of the nodes, it adds only the outcomes, possible
- * causes of delay and the log contents, so that no expectation mistakes the shutdown for an outage.
+ * Returns the events up to the judge stage. Of the nodes' final shutdown, it includes only how each node stopped,
+ * possible causes of delay and the log contents, so that no expectation mistakes the shutdown for an outage.
  */
 export function eventsToJudge(events: readonly RunEvent[]): readonly RunEvent[] {
   const start = judgeStart(events);
@@ -141,7 +141,8 @@ export function judgeAll(
       ? bare
       : withCulprits(bare, found.kind, recorded.plan, () => (history ??= foldHistory(recorded)));
     const weighed = unlessBlind(excuses.weigh(judged, found.dependsOnPace), recorded.events, name);
-    // A failure that doesn't depend on timing still counts if the run ended early, because that can't have caused it.
+    // A failure that doesn't depend on timing counts even if the run ended early, because the early end can't have
+    // caused it.
     const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
     const shortened =
       cut?.expectation !== undefined && cut.expectation !== name && !isProof
@@ -218,7 +219,10 @@ export function passedText(judged: readonly Judgement[]): string {
   ].join(", ");
 }
 
-/** Host problems up to this long before a workload's failure count, since nothing records how long it had waited. */
+/**
+ * A host problem can explain a workload's failure if it occurred at most this long before. The limit is fixed, because
+ * nothing records how long the workload had waited.
+ */
 const WORKLOAD_WAIT_MS = 30_000;
 
 function wasSlowed({ t }: RunEvent, events: readonly RunEvent[]): boolean {

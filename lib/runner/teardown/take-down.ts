@@ -19,7 +19,7 @@ export interface TakenDown {
   readonly removal: Removal;
   /** The run's report with its current inventory; null if its folder has none. */
   readonly report: RunReport | null;
-  /** The error from an unreachable Docker Engine, if the run isn't known to use one. */
+  /** The error if the Docker Engine was unreachable. Set only if the run isn't known to use Docker. */
   readonly unreachable?: CodedError;
 }
 

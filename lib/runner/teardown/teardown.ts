@@ -43,7 +43,7 @@ export class TeardownStack {
     });
   }
 
-  /** Prepares everything to outlive this process. It can still be removed afterwards. */
+  /** Prepares all resources to outlive this process. They can still be removed afterwards. */
   async handOver(): Promise<void> {
     for (const { handOver } of this.#steps) await handOver?.();
   }

@@ -43,9 +43,9 @@ export function prometheusAt(baseUrl: string, by: Access): Prometheus {
   };
 
   /**
-   * A result doesn't show the age of the samples behind it. So the query is asked again for the same moment, with only
-   * the series that have a sample from this run. That answer can't replace the first: until every target has been
-   * scraped once, it would count too few.
+   * A result doesn't show the age of its samples. So this repeats the query for the same moment, using only the series
+   * that have a sample from this run. The second result can't replace the first, because it lacks series until every
+   * target has been scraped once.
    */
   const freshOf = async (query: string, result: QueryResult, signal: AbortSignal): Promise<PrometheusAnswer> => {
     const { series, serverTime, isRange } = result;

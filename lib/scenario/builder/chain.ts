@@ -63,7 +63,8 @@ export interface SettingsOptions {
    */
   readonly downloadGivesUp?: boolean;
   /**
-   * How long a new or long absent node only follows the chain, before it makes and finalises blocks; `"1s"` by default.
+   * How long a node only follows the chain before it makes and finalises blocks; `"1s"` by default. This applies to new
+   * nodes, and to nodes that were down for a long time.
    */
   readonly bootstrapPeriod?: Duration;
   /** A node that was down for longer than this bootstraps again; `"20m"` by default. */

@@ -255,8 +255,8 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
 
   /** Adds a fault to the scenario, unless one of its options is invalid. */
   /**
-   * Skips further checks of the workload if all its faults were invalid. They would only add an error about having no
-   * faults.
+   * Skips further checks of the workload if all its faults were invalid. Those checks would only add an error about
+   * having no faults.
    */
   #noteEmptiness(at: Site): void {
     const { faults, restart } = this.component.options;
@@ -279,7 +279,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     }
     if (part.isRefused) {
       part.vacate();
-      // Keep validating the other faults, unless they may depend on the invalid one, as on a node's join or upgrade.
+      // Keep validating the other faults, unless the invalid one is a join or an upgrade, which they may depend on.
       const { joins, installs } = FAULT_KINDS[kind];
       if (joins || installs) this.optionsPart(at).child("neededFault").setRefused(true);
     } else this.component.options["faults"] = [...faults, fault];

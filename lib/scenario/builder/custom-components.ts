@@ -48,7 +48,7 @@ export function addExpectation(draft: Draft, expectation: CustomExpectation, at:
 
 /**
  * Finds a method of a custom check that would never be called, for example because of a typo. The check would then pass
- * without testing anything. Scenario files run without a type check.
+ * without testing anything. No compiler catches this, because scenario files run without a type check.
  */
 function whyUnused(expectation: CustomExpectation): { readonly message: string; readonly hint: string } | undefined {
   const methodOf = (name: string): unknown => Reflect.get(expectation, name);

@@ -55,7 +55,10 @@ export interface OperationOptions extends ActionOptions {
    * With `"gossip"`, the test peer sends the invalid transaction over the peer protocol, instead of a client over HTTP.
    */
   readonly by?: "gossip";
-  /** The age of the notes or channel that the operation uses. With `"restarted"`, it waits for its node to restart. */
+  /**
+   * The age of the notes or channel that the operation uses. With `"restarted"`, the operation waits for its node to
+   * restart.
+   */
   readonly age?: "pending" | "included" | "final" | "restarted";
   /** The number of the operation's outputs, inputs, payments, messages, keys or notes. */
   readonly count?: number;

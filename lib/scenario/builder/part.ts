@@ -76,8 +76,8 @@ export class Part {
   }
 
   /**
-   * Marks this part of the plan as invalid or valid, which turns the checks that depend on it off or on. Recorded
-   * problems stay.
+   * Marks this part of the plan as invalid or valid. Checks that depend on the part are skipped while it is invalid.
+   * Recorded problems stay.
    */
   setRefused(isRefused: boolean): void {
     const { refused } = this.#log;

@@ -148,7 +148,10 @@ export class Glossary {
   }
 }
 
-/** Returns the texts that a line may have as a Gherkin step, assuming a keyword of any length or none. */
+/**
+ * Returns the possible step texts of a line: the whole line, and the line without a leading keyword of each possible
+ * length.
+ */
 function sentencesIn(line: string): string[] {
   const words = line.trim().split(/\s+/);
   return words.slice(0, KEYWORD_WORDS + 1).map((_, i) => words.slice(i).join(" "));

@@ -49,7 +49,8 @@ function setCluster(scenario: ScenarioBuilder, cast: Cast): void {
     topology.slotDuration("1s").securityParam(20).activeSlotCoeff(0.1);
     // In the node's own tests, nodes beyond the declared cluster capacity have no stake, so give them the minimum.
     for (let index = capacity; index < cast.nodes.length; index++) topology.stake(index, 1);
-    // Our Blend providers lock their stake, so give the wallet an extra note of that size if a step drains a node.
+    // Our Blend providers lock their stake. So if a step drains a node, give the node's wallet an extra note as large
+    // as the stake.
     scenario.nodeWallets(cast.drainsNodes ? [FEE_NOTE, LEADER_NOTE] : [FEE_NOTE]).withRunDuration(STEPS_LIMIT);
   });
   atSite(cast.capacity?.at, () => topology.validators(Math.max(capacity, cast.nodes.length)).startedBySteps());

@@ -140,8 +140,8 @@ function lostColumns({ name, steps, examples }: Scenario): Unread[] {
     const twice = columns.find((column, i) => columns.indexOf(column) < i);
     if (tableHeader && twice)
       return { line: tableHeader.location.line, message: `two columns are named ${twice}`, hint: "Rename one." };
-    // Report an unused column only together with an unfilled placeholder. Alone, the column may be a remark, and the
-    // angle brackets may be plain text.
+    // Report an unused column only if there is also an unfilled placeholder. An unused column alone may be a remark,
+    // and angle brackets alone may be plain text.
     const unused = columns.find((one) => !name.includes(`<${one}>`) && !uses.some(({ column }) => column === one));
     const unfilled = uses.find(({ column }) => !columns.includes(column));
     if (!unused || !unfilled) return [];

@@ -5,7 +5,7 @@ export type Exports = Readonly<Record<string, unknown>>;
 /** The keys that can be written after the `#` of a file. */
 const KEY = /^[\w .,=:+-]+$/;
 
-/** The exports of a scenario file, as a run of its folder sees them. */
+/** The exports of a scenario file, in the form that is used when the user runs the file's whole folder. */
 export interface ExportedPlans {
   /** The exports, and the plans in exported lists and objects under names such as `bySize[0]`. */
   readonly exports: Exports;

@@ -172,7 +172,10 @@ async function selected(
   };
 }
 
-/** Collects the custom tasks available to a plan's setup. Loads `nomos.tasks.ts` only if the scenario lacks one. */
+/**
+ * Collects the custom tasks available to a plan's setup. Loads `nomos.tasks.ts` only if the setup uses a task that the
+ * scenario doesn't define.
+ */
 async function tasksFor(
   { document, customs }: WrittenPlan,
   exports: Exports,
@@ -371,8 +374,8 @@ export function withoutLine(given: string, folder: string): { readonly written: 
   const [, feature, numbers, written, line] = existsSync(resolve(folder, given)) ? [] : (form.exec(given) ?? []);
   if (feature === undefined || numbers === undefined) return { written: written ?? given, lines: line ? [line] : [] };
   const lines = numbers.slice(1).split(":");
-  // The second number is a column, not another line, if it points at the start of the step, as it does in error
-  // messages.
+  // Treat the second number as a column if it points at the start of the step, as in error messages. Otherwise it is
+  // another line.
   const text =
     attempt(() => readFileSync(resolve(folder, feature), "utf8"))?.split(LINE_BREAK)[Number(lines[0]) - 1] ?? "";
   const hasColumn = lines.length === 2 && Number(lines[1]) === text.search(/\S/) + 1;

@@ -7,7 +7,10 @@ import { fileURLToPath } from "node:url";
 import { isInPackage } from "./imports.ts";
 import { IMPORTS, LOADED, withImports } from "./loaded-files.ts";
 
-/** Is told when a user's module is imported or has run, so that side effects can be attributed to that module. */
+/**
+ * A listener that is notified when a user's module is imported or has run, so that side effects can be attributed to
+ * that module.
+ */
 export interface ModuleListener {
   /** Code of this module has run since the last call. */
   ran(url: string): void;
@@ -50,7 +53,8 @@ function finished(url: string): void {
 }
 
 /**
- * Returns the user's file that keeps a module from loading, and the line if only one of its awaits can be the cause.
+ * Returns the user's file that keeps a module from loading. Adds the line number if that file has only one top-level
+ * `await`.
  */
 export function waitingPlace(root: string): string {
   const isWaiting = (url: string) => unfinished.has(url) && !isInPackage(url);

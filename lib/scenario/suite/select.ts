@@ -64,7 +64,10 @@ export function tagsIn(expression: string): readonly string[] {
     .map((word) => asTag(word.replace(/\\(.)/g, "$1")));
 }
 
-/** Returns true if a line of its file belongs to a test. A line of a helper belongs to all tests that it makes. */
+/**
+ * Returns true if this line of a test's file is part of the test. A line in a helper function is part of every test
+ * that the helper creates.
+ */
 export function isAtLine({ marks }: Candidate, line: number): boolean {
   return marks.spans.some(({ from, to }) => from <= line && line <= to);
 }

@@ -51,7 +51,8 @@ export class Skips {
     if (!choice || !waitsForVersion(marks, factsOf(choice))) return undefined;
     const plan = this.#planOf(test);
     const { program } = choice.nodeKind;
-    // Nothing may start or be pulled yet, so the version of an image, or of what a task installs, stays unknown.
+    // Nothing may be started or pulled yet. So the version stays unknown if the program is an image, or if a setup task
+    // may install it.
     if (!plan || plan.setup || program.source?.(plan).type === "image") return undefined;
     const ask = () =>
       program.prepare({ plan, runId: "" }).then(

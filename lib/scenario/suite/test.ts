@@ -45,7 +45,10 @@ export function placeOf({ file, line }: Test): string {
   return line === undefined ? file : `${file}:${line}`;
 }
 
-/** Derives a name for files and labels from a title. Appends a digest if more than the title's spaces would be lost. */
+/**
+ * Derives a name for files and labels from a title. Appends a digest if the name differs from the title by more than
+ * hyphens in place of spaces.
+ */
 export function nameFor(title: string): string {
   const words =
     title

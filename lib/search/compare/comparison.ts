@@ -42,7 +42,7 @@ interface Options extends FindingsOptions {
   readonly findings: Findings;
 }
 
-/** The limit on sampled trials. The old build would never run most further trials, so they would prove nothing. */
+/** The limit on sampled trials. More would prove nothing, because the old build would never get to run most of them. */
 const MAX_SAMPLED = 11;
 /** A comparison repeats one in this many trials, and upgrades and rolls back one node during the repeat. */
 const UPGRADE_EVERY = 6;
@@ -107,7 +107,7 @@ export class Comparison {
     session.status = () => "checking that both builds start";
     for (const side of ALONE) queue.spawn(this.#checkStart(side));
     await queue.finish();
-    // Nothing identifies an old build without a version.
+    // Without a version, the old build can't be identified, so results of earlier searches can't be reused.
     if (this.identities.old) this.questions.seen.recall(queue.table, this.identities.old);
     if (this.isSameFile) session.note("both builds are identical, so no upgrade is tested");
     else this.questions.openCompatibility(this.#scenarios, shard.index === 1);

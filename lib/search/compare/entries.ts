@@ -68,7 +68,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
     .filter(({ name }) => !entries.some((entry) => entry.name === name))
     .map((question): Entry => ({ ...describedBy(question, findings, given), state: "undecided", symptomOf: SPLIT }));
   const all = withCauseOfWays(distinct([...entries, ...sequels]), ways, questions, accept);
-  // The runs know a split under the name of its failure.
+  // The runs record a chain split under the name of the failure that showed it, not under the entry's name.
   const nameInRuns = (entry: Entry) => (entry === split && splits[0]?.name) || entry.name;
   return withSymptoms(all, nameInRuns, questions, accept);
 }
@@ -120,7 +120,7 @@ function sharedEntry(
   const isDecidedAlone = (other: ObservationQuestion) =>
     other.side !== "mixed" && other.name === name && other.state !== null && other.state !== "unconfirmed";
   if (side === "mixed" && all.some(isDecidedAlone)) return undefined;
-  // The question about the new build alone reports a reworded panic.
+  // Skip a reworded panic here, because the question about runs of the new build alone reports it.
   if (side === "mixed" && question.panicInOtherWords !== undefined) return undefined;
   if (side === "mixed" && !observation.failure && seen.wording.isOnlyOld(observation))
     return {
@@ -146,8 +146,8 @@ function hostOf(question: ObservationQuestion, all: readonly ObservationQuestion
 }
 
 /**
- * Marks a failed test of a mixed network as a symptom of the invalid transaction at which its chains part. Such a test
- * has only two runs, so it isn't enough that another failure came with it.
+ * Marks a failed mixed-network test as a symptom of the invalid transaction at which the chains forked. Such a test has
+ * only two runs, so a failure that merely occurred in the same runs doesn't count as its cause.
  */
 function withCauseOfWays(
   entries: readonly Entry[],
@@ -208,7 +208,8 @@ function splitEntry(questions: Questions, { shown }: Surroundings): Entry | unde
     evidence: `${observation?.failure?.summary}; ${evidence}; seen as ${splits[0]?.name}`,
     ...questions.refusalIn(best),
     path: run.folder ? shown(run.folder) : undefined,
-    // Any failure of the run may be the cause, and the split's scenario reveals it.
+    // Keep the entry private if any failure of the run may be an attack: that failure may have caused the split, and
+    // the split's scenario reveals it.
     isPrivate: best.first.failures.some((failure) => mayBeAttack(failure, undefined)) || undefined,
   };
 }
@@ -225,7 +226,7 @@ function wordingEntry(all: readonly ObservationQuestion[], assumptions: Surround
   const textsOf = (side: "old" | "new") =>
     names([...new Set(rewordings.flatMap((one) => one[side]))].map((stem) => `"${stem}"`));
   const errors = `only the new build logs ${textsOf("new")}, presumably in place of the old build's ${textsOf("old")}`;
-  // This entry is public, so it leaves the messages to the panic's own entry.
+  // This entry is public, so don't quote the panic's messages here. They belong in the panic's own entry.
   const hasPanic = all.some(({ panicInOtherWords }) => panicInOtherWords !== undefined);
   const lines = Object.keys(assumptions).filter(isOfWording);
   const parts = [

@@ -47,7 +47,7 @@ export const MIN_PAIRS = 4;
 const MIN_NOISE = 0.05;
 /** Changes below this factor are ignored, because two builds of the same source can differ that much. */
 const MIN_FACTOR = 1.2;
-/** A change that noise explains less often than this is listed as unconfirmed, until more pairs decide it. */
+/** A change with a p-value below this is listed as unconfirmed, until more pairs decide it. */
 const SUSPECT_CHANCE = 0.05;
 
 export interface MetricChange {

@@ -17,7 +17,7 @@ export const OutcomeSchema = v.object({
   /** The old build as the user named it, and the versions and checksums of both. */
   against: v.string(),
   builds: v.object({ old: v.string(), new: v.string() }),
-  /** Set if both builds have one checksum. A build that failed unnoticed can cause that. */
+  /** Set if both builds have the same checksum. That can happen if compiling failed and nobody noticed. */
   isSameFile: v.optional(v.boolean()),
   accept: v.array(v.string()),
   /** All entries except those for metrics, which are computed from `pairs`. */
@@ -187,7 +187,7 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
     const rest = [...states, "in both", "fixed", "accepted"] as const;
     const counts = rest.flatMap((state) => (entries[state].length > 0 ? `${entries[state].length} ${state}` : []));
     const nouns = {
-      // A few pairs of metrics often differ by chance.
+      // Don't count unconfirmed changes of metrics, because a few pairs of runs often differ by chance.
       "unconfirmed change": entries.unconfirmed.filter((entry) => outcome.entries.includes(entry)).length,
       "open lead": entries["open lead"].length,
     };

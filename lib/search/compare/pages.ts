@@ -62,7 +62,10 @@ export function withPages(outcome: Outcome, questions: Questions, place: Place):
   return { ...outcome, entries };
 }
 
-/** Describes a symptom in Markdown. A split has no page of its own then, so its line has all its evidence. */
+/**
+ * Describes a symptom in Markdown. A chain split that is a symptom has no page of its own, so its line includes all its
+ * evidence.
+ */
 function lineAbout(symptom: Entry): string {
   const { name, what, evidence, path } = symptom;
   const facts = [what, ...(name === SPLIT ? [evidence, quoteOf(symptom), path && `the logs are in ${path}`] : [])];

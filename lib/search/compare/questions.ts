@@ -100,7 +100,7 @@ export class Questions {
     return main && !this.acceptedSplit ? [main, ...all.filter((other) => other !== main)] : [];
   }
 
-  /** The questions that have no answer of their own, because one of those splits explains what their runs showed. */
+  /** The questions that get no ruling of their own, because an open chain split explains what their runs showed. */
   get sequelsOfSplit(): ObservationQuestion[] {
     const follows = ({ cases, observation }: ObservationQuestion) =>
       cases.some(({ first }) => this.#followsOpenSplit(first, observation));
@@ -124,7 +124,7 @@ export class Questions {
    */
   get mayProofsWait(): boolean {
     const { trial = [], confirm = [] } = Object.groupBy(this.#table.rows, ({ purpose }) => purpose);
-    // The first run of a compatibility test is no rerun.
+    // Don't count the first run of each compatibility test as a rerun.
     const tests = new Set(confirm.flatMap(({ scenario }) => this.compatibility?.wayOf({ id: scenario }) ?? []));
     return this.decider.hasFailed || confirm.length - tests.size >= 2 * USUAL_PROOF_RUNS + trial.length;
   }
@@ -190,7 +190,7 @@ export class Questions {
    */
   #isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean {
     const way = this.compatibility?.wayOf(scenario);
-    // No old node is left after an upgrade of all nodes, so there are no two builds to split.
+    // An upgrade of all nodes leaves no old node, so the chain can't split between the builds.
     const isUpgrade = way === "upgrade" || way === "upgrade with Blend" || way === "rollback";
     // A crash on the other build's database counts as an incompatibility, but any other crash is a bug.
     const mayBeWay = roleOf(observation.failure) !== "crash" || (isUpgrade && comesWhileLoading(trial, observation));

@@ -26,7 +26,7 @@ const ROUND_BLOCKS = 8;
  * The maximum number of times to repeat a request on which nodes disagreed, to get answers with no block in between.
  */
 const SECOND_LOOKS = 3;
-/** A request with a longer answer waits for the last round before it is sent again. */
+/** If an answer is longer than this, its request isn't sent again until the last round. */
 const LONG_ANSWER = 200_000;
 /** The last round asks again about every block of a chain up to this length. Longer chains are only sampled. */
 const SHORT_CHAIN = 200;
@@ -38,8 +38,8 @@ const MAX_ITEMS = { usual: 16, last: 128 } as const;
  */
 const BRIEF_CLIENTS = 24;
 /**
- * The wallet for sample requests that fund a payment. A node reserves one note for each payment. A wallet may choose
- * any note, so all have the same value: the change then shows only the fee.
+ * The wallet for sample requests that fund a payment. A node reserves one note for each payment, and may choose any
+ * note. All notes have the same value, so that the payment's change depends only on the fee.
  */
 export const PROBE_WALLET = { name: "probes", notes: Array.from({ length: 8 }, () => 1_000_000) };
 
@@ -100,7 +100,7 @@ export class Sampler {
     this.#pairing = pairing;
   }
 
-  /** Makes rounds until the run's signal aborts. */
+  /** Sends rounds of sample requests until the run's signal aborts. */
   async run(ctx: RunContext): Promise<void> {
     const { chainStart, clock, nodeKind, plan, signal } = ctx;
     const { slotMs } = plan.consensus;

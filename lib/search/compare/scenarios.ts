@@ -32,8 +32,8 @@ import { PROBE_WALLET } from "./sampler.ts";
 export type Builds = BothBuilds["builds"];
 
 /**
- * Enough wallets for a transfer in each block. More would slow a real node, which draws the lottery for each in every
- * slot.
+ * Enough wallets for a transfer in each block. More would slow a real node, because it runs the leader lottery for
+ * every wallet in every slot.
  */
 const WALLETS = 12;
 /** The trial number for findings from the comparison's own scenarios. */
@@ -45,8 +45,8 @@ const CALM_BLOCKS = 10;
 /** A mixed network runs for this many blocks, so that each build makes enough of them for the check `compatibility`. */
 const MIXED_BLOCKS = 30;
 /**
- * A mixed network runs for this many epochs, because builds that estimate the total stake differently fork only in the
- * last.
+ * A mixed network runs for this many epochs. Builds that estimate the total stake differently don't fork until the last
+ * of these epochs.
  */
 const MIXED_EPOCHS = 4;
 /** Each build runs for this many blocks after an upgrade or a rollback. */
@@ -125,8 +125,9 @@ export class Scenarios {
   }
 
   /**
-   * Mixes the builds for several epochs, because another nonce, stake estimate or price splits them only then. The new
-   * build makes most blocks. Returns null if the length of these nodes' epochs can't be set.
+   * Runs both builds in one network for several epochs, because a difference in nonce, stake estimate or price takes
+   * that long to cause a fork. The new build makes most blocks. Returns null if the epoch length of these nodes can't
+   * be set.
    */
   acrossEpochs(): Scenario | null {
     if (!this.#canSet("epoch")) return null;

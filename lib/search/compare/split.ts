@@ -52,11 +52,12 @@ function timedIn(trial: Trial): ReadonlyMap<string, Timed> {
   return getOrMake(timedByTrial, trial, () => {
     if (!splitIn(trial)) return new Map<string, Timed>();
     const traces = trial.failures.filter(isSplit).flatMap(({ trace }) => trace ?? []);
-    // The date of a node's trouble can be far off, so it serves only if no final blocks differ.
+    // Prefer the time at which final blocks first differed, because the recorded time of a node's failure can be far
+    // off.
     const begunAt = trial.run?.observed?.forkedAtMs ?? Math.min(...traces.flatMap(({ atMs }) => atMs ?? []));
     const timed = observationsOf(trial).map((observation) => {
       const { failure, lead } = observation;
-      // A lead counts its time from the start of the drive.
+      // A lead's time is relative to the start of the drive.
       const atMs = failure?.trace?.atMs ?? (lead?.atMs ?? NaN) + (traces[0]?.driveAtMs ?? 0);
       const afterMs = Number.isFinite(atMs - begunAt) ? atMs - begunAt : undefined;
       return [nameOf(observation), { observation, afterMs }] as const;
@@ -65,7 +66,7 @@ function timedIn(trial: Trial): ReadonlyMap<string, Timed> {
   });
 }
 
-/** Returns true if the failure with this name is an invalid transaction in the block at which a run's chains part. */
+/** Returns true if the failure with this name is an invalid transaction in the block at which a run's chain forked. */
 export function causesSplit(trial: Trial, name: string): boolean {
   const { observation, afterMs = Infinity } = timedIn(trial).get(name) ?? {};
   return isInvalidInclusion(observation?.failure) && Math.abs(afterMs) <= SAME_MOMENT_MS;
@@ -76,7 +77,10 @@ export function isLaterThanSplit(trial: Trial, name: string): boolean {
   return (timedIn(trial).get(name)?.afterMs ?? 0) > SAME_MOMENT_MS;
 }
 
-/** Returns true if a split in the same run can explain an observation. No node may crash, whatever its peers send. */
+/**
+ * Returns true if a chain split in the same run can explain an observation. A split never explains a crash, because a
+ * node must survive whatever its peers send.
+ */
 export function followsSplit(trial: Trial, observation: Observation): boolean {
   const [timed, name] = [timedIn(trial), nameOf(observation)];
   if (timed.size === 0 || roleOf(observation.failure) === "crash" || causesSplit(trial, name)) return false;

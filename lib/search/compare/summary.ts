@@ -14,8 +14,8 @@ import { blinds, type Outcome } from "./outcome.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
 
 /**
- * A comparison is inconclusive if failures end most trials early, but only from this many such trials on. The search
- * needs a few crashes to learn to avoid their trigger.
+ * A comparison is inconclusive if failures end most trials early, and at least this many. The search needs a few
+ * crashes to learn to avoid their trigger.
  */
 const MIN_CUT_TRIALS = 3;
 

@@ -128,14 +128,17 @@ export class Symptoms {
     return bugNames;
   }
 
-  /** Returns the one of these bugs that has caused a split in all the split's runs. */
+  /** Returns the bug among `bugs` that caused a chain split in every run that had the split. */
   causeOfSplit(split: string, bugs: readonly string[]): string | undefined {
     const effect = this.#all.get(split);
     const causes = bugs.flatMap((name) => this.#all.get(name) ?? []);
     return effect && this.#causeOf(effect, causes)?.name;
   }
 
-  /** Returns the failure that has come most often with an effect, if each run of the effect had one that explains it. */
+  /**
+   * Returns the failure that occurred most often together with `effect`. Returns undefined unless every run with the
+   * effect had a failure that explains it.
+   */
   #causeOf(effect: Symptom, bugs: readonly Symptom[]): Symptom | undefined {
     if (rankOf(effect) < ROLES.indexOf("split")) return undefined;
     const isCoincidence = (cause: Symptom) =>
@@ -175,7 +178,10 @@ export class Symptoms {
 
 const rankOf = ({ role }: Symptom) => ROLES.indexOf(role);
 
-/** Sorts the most telling symptom first. Among answers, the last final block precedes what changes with it. */
+/**
+ * Sorts the most informative symptom first. A difference in the last final block comes before the answers that depend
+ * on that block.
+ */
 function byWorth(a: Symptom, b: Symptom): number {
   const isBlock = ({ finality }: Symptom) => Number(finality === "block");
   return rankOf(a) - rankOf(b) || isBlock(b) - isBlock(a);

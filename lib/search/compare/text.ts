@@ -106,7 +106,10 @@ function briefText(entry: Entry, outcome: Outcome): string {
   return title ?? (what ? `${name}: ${what}` : name);
 }
 
-/** Returns the next reason for an inconclusive verdict, such as the budget that it needs, if undecided entries hide it. */
+/**
+ * Returns a further reason for an inconclusive verdict, such as too small a budget, if the verdict's line mentions only
+ * undecided entries.
+ */
 function hiddenDoubt(outcome: Outcome): string | undefined {
   return entriesOf(outcome).new.length === 0 && briefReason(outcome) ? outcome.doubts[0] : undefined;
 }

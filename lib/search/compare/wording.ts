@@ -37,12 +37,15 @@ export function wordsIn(events: readonly RunEvent[]): Pick<Observed, "errors" | 
 /** Returns the start of the logged error that an observation is about, if any. */
 export const stemIn = ({ lead, failure }: Observation) => lead?.stem ?? failure?.trace?.stem;
 
-/** An error counts as much rarer than another if the other was logged in this many times as many runs. */
+/** An error counts as much rarer than another if the other was logged in more runs by this factor. */
 const RARER = 4;
 
 const KNOWN = " (known)";
 
-/** A build may reword only the details after a stem, so a known message gets another name than an unknown one. */
+/**
+ * Marks the stem of a known message, so that it differs from an unknown message with the same stem. A build may reword
+ * only the details after the stem.
+ */
 const known = (stem: string) => stem + KNOWN;
 
 const errorsOf = ({ run }: Trial) =>
@@ -63,7 +66,9 @@ function answersIn({ run, failures }: Trial, side: Side): { readonly isNew: bool
   return [...(run?.observed?.serverErrors ?? []), ...failed.map((answer) => ({ isNew: side === "new", answer }))];
 }
 
-/** Returns true if a run of one build has given the same status to every request behind a failure. */
+/**
+ * Returns true if this run of one build answered each of a failure's requests with the same status as in that failure.
+ */
 export function answersAlike(trial: Trial, side: Side, { failure }: Observation): boolean {
   const isGiven = (wanted: string) => answersIn(trial, side).some(({ answer }) => answer === wanted);
   return failure?.trace?.answers?.every(isGiven) === true;
@@ -71,7 +76,10 @@ export function answersAlike(trial: Trial, side: Side, { failure }: Observation)
 
 const wordsOf = ({ start, rest }: Panic) => (rest ? `${start} ${rest}` : start);
 
-/** The place of a panic. A panic that has begun to end its node is another bug, so it gets another place. */
+/**
+ * Returns a key for a panic's source location. A fatal panic is a different bug from a non-fatal one, so it gets a
+ * different key.
+ */
 const placeOf = (failure: Failure) => `${panicOf(failure)?.location} ${failure.trace?.isFatal === true}`;
 
 /**
@@ -152,7 +160,7 @@ export class Wording {
       const onlyOf = ({ panicsAt }: Said, { panics }: Said) =>
         [...(panicsAt.get(placeOf(failure))?.get(id)?.values() ?? [])].filter((one) => !panics.has(wordsOf(one)));
       const [mine, theirs] = [onlyOf(own, other), onlyOf(other, own).filter((one) => mayBeReworded(panic, one))];
-      // One message can't be the former wording of two.
+      // Require at least as many messages from the other build, because one message can't have been reworded into two.
       if (theirs.length >= mine.length && mine.some((one) => wordsOf(one) === wordsOf(panic))) return theirs[0]?.start;
     }
     return undefined;
@@ -176,7 +184,7 @@ export class Wording {
     return ![this.#old, this.#new].some(({ warnings }) => warnings.has(own) && warnings.has(its));
   }
 
-  /** Returns true if a build has given the same status to every request behind a failure. */
+  /** Returns true if a build has answered each of a failure's requests with the same status as in that failure. */
   hasAnswered(side: Side, { failure }: Observation): boolean {
     const { answers } = side === "old" ? this.#old : this.#new;
     return failure?.trace?.answers?.every((answer) => answers.has(answer)) === true;

@@ -282,7 +282,10 @@ export class Exploration {
     this.#investigate();
   }
 
-  /** Shrinks the findings that have a budget of their own. Real runs often wait, so several shrink side by side. */
+  /**
+   * Shrinks the findings if shrinking has its own time budget. Runs on real nodes often wait, so several findings are
+   * shrunk in parallel.
+   */
   async shrink(): Promise<void> {
     const { session, jobs, shrinkMs: budgetMs, space } = this.options;
     if (!budgetMs || this.queue.table.replaced) return;
@@ -304,7 +307,7 @@ export class Exploration {
   /** Records a new bug that the rerun of a trial has shown. The rerun doesn't count as a trial. */
   #takeRepeat({ purpose, side, scenario, trial }: EndedRun): void {
     for (const failure of trial.failures) this.wordsFor.set(bugOf(failure), inWords(failure));
-    // Each finding keeps the runs of its own shrinking, whose number depends on the workers.
+    // Skip shrinking runs, because their number depends on the workers. Each finding records its own shrinking runs.
     if (side !== "old" && !FINISHING.includes(purpose)) this.findings.addTriggers(trial);
     if (purpose === "confirm") this.#investigate();
     if (purpose === "trial" || side !== "new" || scenario.trial === undefined) return;
@@ -399,8 +402,8 @@ export class Exploration {
    */
   #withoutKnown(trial: Trial): Trial {
     if (trial.failures.length === 0 || this.findings.mainFailures(trial).length > 0) return trial;
-    // Only rule violations leave the rest fully judged: a symptom such as a stall can hide another symptom of the same
-    // node.
+    // The rest of a trial is fully judged only if all known failures are rule violations. A symptom such as a stall can
+    // hide another symptom of the same node.
     const isWhole = !hasEndedEarly(trial) && trial.failures.every((one) => one.identity?.kind === "rule");
     if (isWhole && trial.run?.coverage.undecided.length === 0) return { ...trial, verdict: "passed" };
     const why = isWhole ? "a check stayed undecided, beside a known bug" : "a known bug spoiled the trial";

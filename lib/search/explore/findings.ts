@@ -80,7 +80,7 @@ export class Findings {
     return this.#index.shown;
   }
 
-  /** The findings by the names of their bugs, without those that have joined another. */
+  /** The findings by the names of their bugs, except those that were merged into another finding. */
   get groups(): ReadonlyMap<string, Group> {
     const own = this.#all.filter((group) => this.#headOf(group) === group);
     return new Map(own.map((group) => [bugOf(group.file.failure), group]));
@@ -207,7 +207,9 @@ export class Findings {
     this.#showJoins();
   }
 
-  /** Notes what came before the failures of any run, because a title names no trigger that a run did without. */
+  /**
+   * Records which triggers preceded the failures of a run. A bug's title names only the triggers that all its runs had.
+   */
   addTriggers({ failures }: Trial): void {
     for (const failure of failures) {
       const [bug, own] = [bugOf(failure), failure.trace?.story?.triggers.map(({ name }) => name)];
@@ -255,7 +257,8 @@ export class Findings {
     for (const { trial } of runs) this.#company.addRun(this.#withStoredNames(trial));
     for (const isOwn of [true, false]) {
       for (const { path, trial, bugs, known } of runs) {
-        // A failure that its file's mark doesn't cover has another message, and needs a file of its own.
+        // If a file's `.fail` mark doesn't cover a failure, that failure has a different message and needs its own
+        // file.
         const own = bugs.filter((bug) => !known.includes(bug));
         const bundles = this.bundlesOf(trial).filter(({ main }) => own.includes(bugOf(main)) === isOwn);
         for (const bundle of bundles) this.#add(bundle, trial, { path, isOwn });
@@ -303,7 +306,8 @@ export class Findings {
       const rest = restOf(failure);
       if (rest === undefined || byMessage.has(rest) || this.markOf(failure) !== undefined) continue;
       byMessage.set(rest, failure);
-      // A search doesn't rewrite the page of an earlier finding, so the message would appear nowhere.
+      // Print the new message, because a search doesn't rewrite the page of an earlier finding and the message would
+      // otherwise be lost.
       if (!file.written && rest !== restOf(file.failure))
         this.#options.session.note(`the bug of ${file.shown} also shows as: ${messageOf(failure)}`);
     }

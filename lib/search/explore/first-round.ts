@@ -7,11 +7,11 @@ import { families } from "../generate/families.ts";
 /** The themes that no trial has judged. */
 export interface Untried {
   readonly themes: readonly string[];
-  /** The budget in which the first round would probably have ended. Absent if the round did end. */
+  /** The time budget that would probably have been enough to finish the first round. Absent if the round did finish. */
   readonly neededMs?: number | undefined;
 }
 
-/** A trial that judged too little is drawn again, with another seed, up to this often. */
+/** A trial that judged too little is drawn again with another seed, at most this many times. */
 const RETRIES = 2;
 const MINUTE_MS = 60_000;
 /** A safety factor for the estimated budget, because the shortest trials end first. */
@@ -20,7 +20,7 @@ const MARGIN = 1.5;
 interface Try {
   readonly mix: readonly string[];
   readonly retries: number;
-  /** Set if an earlier attempt couldn't be judged for another reason than a failure that ended it early. */
+  /** Set if an earlier attempt couldn't be judged, and the reason wasn't a failure that ended it early. */
   readonly hadOtherTrouble?: boolean | undefined;
 }
 

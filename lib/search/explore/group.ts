@@ -137,7 +137,10 @@ export function takeStrangers({ file, shrunk, byError, symptoms, kept, isSimulat
   });
 }
 
-/** Returns the failures that have the name of a group's bug, but another message than its scenario shows. */
+/**
+ * Returns the failures that have the same name as a group's bug, but a different message from the one that the group's
+ * scenario shows.
+ */
 export function namesakesOf({ byMessage, file }: Group): Failure[] {
   return [...byMessage.keys()].sort().flatMap((rest) => (rest !== restOf(file.failure) && byMessage.get(rest)) || []);
 }

@@ -39,8 +39,8 @@ const AVOIDING_SHARE = 3 / 4;
 /** In a simulation, this many trials are drawn at the start without waiting for the results of others. */
 const FIRST_DRAWS = 32;
 /**
- * A simulated trial is chosen without the results of the latest trials, which may still be running: half of all so far,
- * but at most this many.
+ * A simulated trial is chosen without the results of the latest trials, which may still be running. It ignores the
+ * later half of the trials so far, but at most this many.
  */
 const MAX_UNKNOWN = 512;
 /** At most this many corpus trials run first. A large change matches most of them, and the themes need time too. */
@@ -80,15 +80,15 @@ export class Guide {
     const { carried, seed, memory, shard, space, setting } = options;
     this.#options = options;
     this.#table = table;
-    // Shards ignore the stored coverage, because they must agree on the themes of each trial.
-    // A comparison ignores it too, because those trials didn't have this old build beside them.
+    // Shards ignore the stored coverage, because they must agree on the themes of each trial. A comparison ignores it
+    // too, because the earlier trials didn't run with this old build.
     const earlier = (shard.count === 1 && !isCompared && memory?.earlier) || NOTHING_COVERED;
     this.mixes = carried && new Mixes(carried.themes, seed, earlier);
     this.firstRound = new FirstRound(this.mixes?.firstRound ?? [], shard);
     const calmOf = ({ base, lengthens }: Space) => setting.planner.resolve(withFaults(base, []), { lengthens });
     const real = options.withRealProofs;
-    // Compute the first round as if nothing were covered, because this search's own may be empty after earlier
-    // searches.
+    // Compute a first round as if nothing were covered. This search's actual first round may be empty if earlier
+    // searches covered its themes.
     const short = real && carried && new Mixes(carried.themes, seed, NOTHING_COVERED).firstRound;
     if (real && short?.length !== 0)
       this.#withRealProofs = { space: short ? smallestSpace(real, calmOf(real)) : real, mixes: short };

@@ -147,7 +147,8 @@ export class Inquirer {
       return this.#bugOf(trial, lead) !== undefined || (count === null ? undefined : count > 0);
     };
     const rule: StoppingRule = ({ failed, runs, tries }) => Number(failed === 0 && runs < misses && tries === runs);
-    // Don't keep an urgent rerun for its other suspicious behaviour, because it will be saved as a finding anyway.
+    // Don't keep an urgent rerun's folder just for its new anomalies, because the rerun will be saved as a finding
+    // anyway.
     const keeps = (trial: Trial) =>
       findings.isNew(trial) || findings.isNew(forbidding(lead, trial)) || (!isUrgent && this.#hasNewLeads(trial));
     const until: StoppingRule = (tally) => (isWanted() ? rule(tally) : 0);

@@ -214,7 +214,7 @@ const ADVICE: Readonly<Partial<Record<ExploreResult["saved"][string], string>>> 
   "passed unexpectedly": "didn't show its bug; if that is fixed, remove the mark, which would hide its return",
 };
 
-/** Says what a search couldn't test, because it doesn't know the words of the build's log. */
+/** Says what a search couldn't test, because it doesn't recognise the wording of the build's log messages. */
 export function untestedForWording({
   differences = {},
   rules = {},
@@ -335,7 +335,7 @@ export function coverageRows(
   ];
 }
 
-/** The rarest come first, because a warning of most trials is seldom a bug. */
+/** Lists the rarest warnings first, because a warning that most trials have is seldom a bug. */
 function warningRows(warnings: Counts): Row[] {
   const all = Object.entries(warnings)
     .sort(([a, inA], [b, inB]) => inA - inB || (a < b ? -1 : 1))

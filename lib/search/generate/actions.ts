@@ -60,13 +60,16 @@ export interface ActionClues {
   readonly alike?: readonly Listed[] | undefined;
   /** The actions that made a transaction shortly before the failure, latest first. */
   readonly busy?: readonly Listed[] | undefined;
-  /** The actions of a list that never started. */
+  /** The listed actions that never started. */
   readonly unstarted?: readonly Listed[] | undefined;
 }
 
 const MAX_BUSY = 12;
 
-/** Returns the operations that last made a transaction before a time. Their start may lie many blocks earlier. */
+/**
+ * Returns the operations that most recently made a transaction before `atMs`. They may have started many blocks
+ * earlier.
+ */
 export function busyBefore(atMs: number, events: readonly RunEvent[]): Listed[] {
   const ended = events.filter((event) => event.type === "action.ended").filter(({ action }) => "kind" in action);
   const operations = new Map(ended.map(({ n, workload, action }) => [n, { workload, action }]));

@@ -61,7 +61,7 @@ export const isExcused = ({ details = [] }: Pick<JudgedExpectation, "details">) 
  * trial.
  */
 function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
-  // The check of compatibility counts as such a check too, because only trials with an upgrade can satisfy it.
+  // The check `compatibility` has this trait too, because only trials with an upgrade can satisfy it.
   return hasTrait("namesStates")({ kind }) || customs.expectations.get(expectation)?.isState === true;
 }
 

@@ -80,7 +80,7 @@ function topologyOf({
   };
 }
 
-/** Returns the values that a list has, by their positions. */
+/** Returns the defined values of a list, keyed by their index. */
 export function byIndex<T>(values: readonly (T | undefined)[]): Record<number, T> {
   return Object.fromEntries(values.flatMap((value, index) => (value === undefined ? [] : [[index, value]])));
 }
@@ -102,7 +102,7 @@ export function automaticExpectations(document: WrittenDocument, hasChain = true
   );
 }
 
-/** Returns the values that a schema of options gives to those that are left out. */
+/** Returns the default values of a schema's options. */
 export function defaultsOf(schema: v.GenericSchema): JsonObject {
   return v.safeParse(schema, {}).output as JsonObject;
 }
@@ -129,7 +129,7 @@ export function faultsOf(document: WrittenDocument): readonly FixedFault[] {
   return chaosOf(document).faults.filter((fault): fault is FixedFault => fault.atMs !== null);
 }
 
-/** Completes a fault with its defaults, and lets it happen once. */
+/** Returns a fault that happens once, at `atMs`, with its defaults filled in. */
 export function fixedFault(options: object, atMs: number): FixedFault {
   return { ...v.parse(FaultSchema, { ...options, everyMs: null, minDelayMs: null, maxDelayMs: null }), atMs };
 }

@@ -20,8 +20,8 @@ import { TRIAL_FALSE_ALARM } from "./false-alarms.ts";
 import { drawAbsence, drawTargets, losesQuorum } from "./outage.ts";
 
 /**
- * The longest length of a group of overlapping faults (an episode), in blocks. The second value is for nodes without a
- * chain.
+ * The maximum length of a group of overlapping faults (an episode), in blocks. `BLOCKS_WITHOUT_CHAIN` is the maximum
+ * for nodes without a chain.
  */
 const LONGEST_BLOCKS = 40;
 const BLOCKS_WITHOUT_CHAIN = 5;

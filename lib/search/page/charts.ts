@@ -1,4 +1,6 @@
-/** The trials of a search and its coverage, on one time axis. Their size doesn't grow with the number of trials. */
+/**
+ * Charts of a search's trials and coverage, on one time axis. The charts' size doesn't grow with the number of trials.
+ */
 import { counted, longDuration } from "../../model/evidence/text.ts";
 import { type Content, html } from "../../report/page/markup.ts";
 import { nameInRuns } from "../triage/identity.ts";

@@ -15,7 +15,7 @@ export type LinkTo = (runFolder: string | null | undefined) => string | undefine
 
 export type Finding = ReturnType<typeof findingsOf>[number];
 
-/** The verdict whose colour a state of a comparison has. */
+/** Maps each state of a comparison's entry to the verdict whose colour it uses. */
 export const COLOURS: Readonly<Record<State, string>> = {
   new: "failed",
   undecided: "inconclusive",

@@ -20,7 +20,10 @@ export interface PageOptions {
   readonly isLive?: boolean;
 }
 
-/** Replaces the page with the server's newest, and keeps the reader's findings open. It ends with the search. */
+/**
+ * A script that replaces the page with the server's newest version until the search ends. Findings that the reader has
+ * expanded stay open.
+ */
 const LIVE_SCRIPT = `const update = async () => {
   const text = await fetch(location.pathname).then((answer) => answer.text()).catch(() => null);
   if (text === null) return void (document.querySelector("h1 .state").textContent = "connection lost");

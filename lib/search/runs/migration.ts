@@ -78,7 +78,8 @@ function leadsIn(folder: string, { subject }: Search): Entry[] {
 function keptTrialsIn(folder: string, { subject, settings }: Search, base: WrittenDocument): Entry[] {
   const schema = v.object({ trials: v.array(keptTrial) });
   const { trials = [] } = read(join(folder, EARLIER_FILES.corpus), "corpus 1", subject, schema) ?? {};
-  // A stored trial without a digest of its settings is used only if its document shows no sign of different settings.
+  // If a stored trial has no digest of its settings, use it only if its document seems to have the same settings as
+  // this search.
   const looksAlike = ({ nodeEnv = {}, consensus, chain }: WrittenDocument) =>
     isEqual(nodeEnv, base.nodeEnv ?? {}) && (chain?.epoch !== undefined || isEqual(consensus, base.consensus));
   return trials

@@ -74,7 +74,7 @@ export interface Turn extends Disposable {
 interface Waiter {
   readonly purpose: Purpose;
   readonly signal: AbortSignal;
-  /** Within a row of the order, the lowest rank goes first, and then the run that has waited longest. */
+  /** Among runs of equal priority, the lowest rank goes first, and then the run that has waited longest. */
   readonly rank: number;
   readonly mayWait: boolean;
   /** Called again whenever a run starts or ends. */

@@ -4,12 +4,12 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import type { Failure } from "../triage/failure.ts";
 
 /**
- * A smaller scenario, with the name of its change. The name survives other changes, so a round can avoid trying it
- * twice.
+ * A smaller scenario, with the name of its change. The name stays the same after other changes, so a round can avoid
+ * trying a change twice.
  */
 export type Candidate = readonly [change: string, document: WrittenDocument];
 
-/** One way to make a scenario smaller. It lists its boldest changes first. */
+/** One way to make a scenario smaller. It lists its largest changes first. */
 export type Cut = (document: WrittenDocument, resolved: ResolvedPlan, failure: Failure) => Iterable<Candidate>;
 
 /** Yields a list, then its halves, its quarters and so on. Later parts come first. */

@@ -1,4 +1,4 @@
-/** The ways to make a scenario smaller. Each lists its boldest changes first. */
+/** The ways to make a scenario smaller. Each lists its largest changes first. */
 
 import type { Plan } from "../../model/plan.ts";
 import { hasSteps } from "../../model/steps.ts";
@@ -251,8 +251,8 @@ function* simplerForms(fault: FixedFault, plan: Plan): Generator<readonly [strin
 }
 
 /**
- * Removes nodes that no fault names. The others move up, and faults and actions follow them to their new names.
- * The first node gets the actions of those that are gone.
+ * Removes nodes that no fault targets. The remaining nodes are renumbered, and faults and actions get the new names.
+ * The actions of removed nodes go to the first node.
  */
 export function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
   // Steps take their nodes by position, so with fewer nodes the same line can fail for another reason.

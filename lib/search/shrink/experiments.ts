@@ -77,7 +77,7 @@ export class Experiments {
     });
   }
 
-  /** Returns true if the failure needs every part of the scenario from which a trigger can come. */
+  /** Returns true if the failure needs every part of the scenario that could have produced this trigger. */
   proves({ of, subject }: Trigger, smallest: WrittenDocument): boolean {
     const type = of === "traffic" || subject !== undefined ? "traffic" : "fault";
     const kinds = [...partsOf(smallest).values()].filter(([part]) => part?.type === type);

@@ -20,7 +20,7 @@ export function repeated(document: WrittenDocument, plan: Plan, times: number): 
   const actions = actionsOf(document);
   const again = Array.from({ length: times - 1 }, (_, i) =>
     actions.map(({ workload, action }, n) => {
-      // The first action of a list has the time 0, even if it names none.
+      // The first action of a list starts at time 0 if it has no `atMs`.
       const atMs = action.atMs ?? (actions[n - 1]?.workload === workload ? undefined : 0);
       return { workload, action: atMs === undefined ? action : { ...action, atMs: atMs + (i + 1) * plan.durationMs } };
     }),

@@ -37,7 +37,7 @@ const MAX_MEASURED = 20;
  * guesses have used up the total.
  */
 const ROUGH_CANDIDATES = { all: 8, cuts: 4 };
-/** A simulation tries each shrinking step with so many seeds that it misses the failure in only 2 % of the cases. */
+/** A simulation tries each shrinking step with enough seeds to miss the failure in only 2 % of cases. */
 const SEEDS_CONFIDENCE = 0.98;
 /** The number of seeds to try assumes at least this failure rate, because a lower rate would take too many seeds. */
 const MIN_RATE = 0.1;
@@ -59,7 +59,10 @@ function inOneList(cuts: readonly Cut[]): Cut {
       for (const [change, document] of cut(...now)) yield [`${i} ${change}`, document];
   };
 }
-/** A long list of actions has so many candidates that making them all would take minutes. */
+/**
+ * A search for one candidate looks through at most this many, because generating all candidates for a long list of
+ * actions would take minutes.
+ */
 const MAX_LOOKED_THROUGH = 200;
 
 /** A candidate is accepted after this many failures, unless it first passes `passes` times in a row. */
@@ -221,8 +224,8 @@ export class Shrinker {
     for (let before: WrittenDocument | undefined; before !== this.#best; ) {
       before = this.#best;
       this.#undecided.clear();
-      // Measure the failure rate first. Most candidates lose the failure, and a high rate lets few passes rule them
-      // out.
+      // Measure the failure rate first. Most candidates no longer fail, and the higher the rate, the fewer passing runs
+      // are needed to rule one out.
       const passes = isExact ? 1 : runsToRuleOut(probabilityOf(await measure(before, forRate(false), signal)));
       for (const cut of cuts) await this.#exhaust(cut, { failures: 2, passes });
       if (isExact && before === this.#best && !this.#original.plan.snapshot) await this.#cutWithOtherSeeds();
@@ -367,8 +370,8 @@ export class Shrinker {
 }
 
 /**
- * Returns a stopping rule that asks for one run at a time, until a run fails or `passes` runs have passed. The same
- * number of runs may be undecided.
+ * Returns a stopping rule that asks for one run at a time, until a run fails or `passes` runs have passed. It allows
+ * `passes` extra runs to replace undecided ones.
  */
 function failsOnceMore(before: Tally, passes: number): StoppingRule {
   return ({ failed, runs, tries }) =>

@@ -27,7 +27,7 @@ export function latestActions(document: WrittenDocument, { actions }: Failure, a
   return [...new Set([...busy, ...begun.toReversed()])];
 }
 
-/** Returns the largest action of each of the most recent types. */
+/** Groups the actions by type, and returns the largest action of each type. Only the most recently used types count. */
 export function suspectsAmong(latest: readonly Listed[]): readonly Listed[] {
   const sorts = [...Map.groupBy(latest, sortOf).values()].slice(0, MAX_SUSPECTS);
   return sorts.map((all) => all.reduce((most, one) => (sizeOf(one) > sizeOf(most) ? one : most))).toReversed();

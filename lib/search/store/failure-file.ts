@@ -48,7 +48,7 @@ export interface PageFacts
   extends Pick<FindingFacts, "build" | "elsewhere" | "joined" | "otherRuns" | "compared" | "namesakes"> {
   /** The failures of the findings that were merged into this one. */
   readonly ofJoined?: readonly Failure[];
-  /** Returns false for a trigger without which another run of the search has shown the bug. */
+  /** Returns false if another run of the search has shown the bug without this trigger. */
   mayNeed?(trigger: Trigger): boolean;
   /** Returns the page of another finding. */
   linkTo?(bug: string): FindingFacts["linked"][number] | undefined;
@@ -251,7 +251,7 @@ export class FailureFile {
     return this.#written;
   }
 
-  /** False if the user has edited the page, or has a file of that name. */
+  /** False if the user has edited the page, or if another file of the user's has the page's name. */
   get mayWritePage(): boolean {
     return !isTaken(pageOf(this.path)) || isOwnFile(pageOf(this.path), isUnedited);
   }

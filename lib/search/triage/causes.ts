@@ -59,7 +59,7 @@ const EXIT_NOTICE_MS = 10_000;
 /** A bug's name uses only this many characters of a message, because the rest often has values that vary. */
 const NAME_CHARACTERS = 42;
 const REST_WORDS = { first: 8, last: 3 };
-/** A panic ends a process with an exit code or an abort, and not with one of these. */
+/** A panic ends a process with an exit code or an abort, never with one of these signals. */
 const OTHER_SIGNALS = ["SIGSEGV", "SIGBUS", "SIGFPE", "SIGKILL"];
 const MAX_SIGNS = 20;
 const MAX_DETAILS = 5;
@@ -103,7 +103,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
   return [...Map.groupBy(all, idOf).values()].flatMap(merged);
 }
 
-/** Lets the last of several failures with one cause stand for all, and notes the nodes of the others. */
+/** Merges failures with the same cause: returns the last one, with the nodes of the others in `otherNodes`. */
 function merged(alike: readonly Failure[]): Failure | [] {
   const last = alike.at(-1);
   if (!last?.trace) return last ?? [];
@@ -182,7 +182,10 @@ function brokenLimit(own: Case): Traced {
   };
 }
 
-/** Digests a check's messages without numbers, ids, nodes, and the grammar that changes with their count. */
+/**
+ * Returns a digest of a check's messages. It ignores numbers, ids and node names, and the difference between singular
+ * and plural.
+ */
 function digestOfWords({ summary, findings, details }: JudgedExpectation): string {
   const own = findings.filter((line) => !details?.some(({ text }) => text === line));
   const words = plainLine([summary, ...own].join(" "))

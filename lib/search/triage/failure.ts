@@ -109,7 +109,7 @@ export function isSame(failure: Failure, wanted: Failure): boolean {
   return warning === undefined || failure.trace?.signs?.includes(warning) === true;
 }
 
-/** A network gets over a crash within this time. */
+/** A network recovers from a crash within this time. */
 const AFTERMATH_MS = 120_000;
 
 /** A crash explains the trouble that begins soon after it, and all trouble of the crashed node until it restarts. */
@@ -153,7 +153,10 @@ export function answerName({ kind, fields }: Pick<Violation, "kind" | "fields">)
   return [kind, ...[...request, "status"].map((name) => fields[name])].filter(Boolean).join(" ");
 }
 
-/** Returns the failures of a run. Proofs such as a crash come first, because late nodes often only follow from them. */
+/**
+ * Returns the failures of a run. Definite failures such as a crash come first, because a lagging node is often only
+ * their consequence.
+ */
 export function failuresOf(
   { verdict, expectations }: Pick<RunReport, "verdict" | "expectations">,
   recorded: Pick<Evidence, "plan" | "events">,

@@ -54,7 +54,7 @@ export interface FindingFacts {
   readonly namesakes?: readonly Failure[];
   /** The other findings that the run shows. Each path is relative to the page. */
   readonly linked: readonly { readonly title: string; readonly path: string }[];
-  /** The scenarios of the findings that have joined this one, by their bugs. */
+  /** The scenarios of the findings that were merged into this one, by bug name. */
   readonly joined?: Readonly<Record<string, string>>;
   readonly steps: readonly string[];
   /** What the failed check demands. */

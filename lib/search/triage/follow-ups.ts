@@ -67,7 +67,7 @@ export const belongsTo = (bug: string): Conclusion => ({
 /** An anomaly is dismissed after this many extended reruns without it. */
 const MISSES = 3;
 
-/** Makes an error fail its scenario, so that it becomes a finding. */
+/** Adds a check that fails the scenario on a logged error, so that the error becomes a finding. */
 async function failOnError(
   { lead, repeat, judgeAgain }: Inquiry,
   document: WrittenDocument,

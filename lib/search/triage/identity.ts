@@ -38,10 +38,13 @@ interface BrokenRule {
 }
 
 export type Variant =
-  /** The way in which the rule was broken. `isOneRule` is true if all ways of this rule are one finding. */
+  /**
+   * The way in which the rule was broken. `isOneRule` is true if all ways of breaking this rule count as one finding.
+   */
   | { readonly by: "way"; readonly way: string; readonly isOneRule: boolean }
   /**
-   * A variant by the node's error message, which points to one place in its code, whichever request has triggered it.
+   * A variant that is identified by the node's error message. The message points to one place in the node's code,
+   * whichever request triggered it.
    */
   | { readonly by: "answer"; readonly status: number; readonly message: string }
   | { readonly by: "custom rule"; readonly rule: string };
@@ -240,7 +243,7 @@ export function formerBugOf(failure: Identified): string | undefined {
 /** Earlier versions named a symptom after its check if they found no node at fault, or else after another warning. */
 function wasSymptomNamed(stored: string, failure: Identified): boolean {
   if ([checkOf(failure), formerBugOf(failure)].includes(stored)) return true;
-  // Earlier versions named bugs after this warning. They no longer are, because healthy nodes log it too.
+  // Earlier versions named bugs after this warning. The current version doesn't, because healthy nodes log it too.
   return stored.startsWith(`${symptomKey(failure)} after "failed to fetch tip`);
 }
 

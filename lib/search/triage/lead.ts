@@ -40,7 +40,7 @@ export interface Lead {
   readonly atMs?: number | undefined;
   /** The start of an error's message, as the option `failOn` of `log-errors` takes it. */
   readonly stem?: string | undefined;
-  /** Set if an error first came while a fault was in force, and ended soon after a fault. */
+  /** Set if an error was first logged during a fault, and stopped soon after a fault ended. */
   readonly isDuringFault?: true | undefined;
   /** Set for a logged error if the build's log wording is unknown. Healthy nodes may then log this error routinely. */
   readonly mayBeUsual?: true | undefined;

@@ -11,7 +11,7 @@ export type Provocation = "faults" | "wrong input" | "own code" | null;
 const isWrong = ({ action: { route, kind } }: Listed) => route !== undefined || kind === "wrong" || kind === "rivals";
 
 export function provocationIn(document: WrittenDocument): Provocation {
-  // A repeat can't remove the effects of the user's own steps or workloads.
+  // A rerun can't remove the effects of the user's own steps or workloads.
   if (hasSteps(document) || document.workloads.some(({ custom }) => custom)) return "own code";
   if (faultsOf(document).length > 0) return "faults";
   return hasWrongInput(document) ? "wrong input" : null;

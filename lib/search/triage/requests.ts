@@ -55,8 +55,8 @@ function isQuotable(move: Move): boolean {
 }
 
 /**
- * Returns the workloads' transactions, after the probe transactions whose change they spend. Null if one wasn't
- * recorded.
+ * Returns the probe transactions whose change the workloads spend, followed by the workloads' own transactions. Returns
+ * null if a workload's transaction wasn't recorded.
  */
 function transactionsOf(events: readonly RunEvent[], until: number): Sent[] | null {
   const made = events.filter((one) => one.type === "operation.made").filter(({ t }) => t <= until);

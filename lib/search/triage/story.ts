@@ -31,7 +31,7 @@ export interface Story {
   /** The triggers, in the order of their last occurrence. */
   readonly triggers: readonly Trigger[];
   readonly timeline: readonly Moment[];
-  /** True if any node had started again, or late. */
+  /** True if any node had restarted or joined late. */
   readonly isAfterRestart: boolean;
   /** True if a fault had filled the node's disk. */
   readonly isAfterFullDisk?: boolean;

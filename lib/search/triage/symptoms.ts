@@ -23,7 +23,7 @@ export interface Bundle {
 const LOOK_MS = 15_000;
 /** A node's failures within this time of its crash are symptoms of the crash. */
 const EXIT_MS = 5_000;
-/** Rules that break within this time were broken by the same answer of a node. */
+/** Rule violations that are at most this far apart are assumed to come from the same answer of a node. */
 const ONE_ANSWER_MS = 1_000;
 
 /** Ranks a failure by how directly it shows its cause. Panics and logged errors rank first, as they point to code. */

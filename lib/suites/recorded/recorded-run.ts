@@ -26,7 +26,8 @@ export function readRecordedRun(folder: string): RecordedRun {
   const documents = readRunDocuments(folder);
   const path = join(folder, "events.ndjson");
   if (!isHeld(folder, documents.report)) return checked(folder, documents, readEventFile(path));
-  // Take the verdict from the report, because the event stream gets its own only when the background runner ends.
+  // Take the verdict from the report, because the event stream gets its verdict event only when the background runner
+  // ends.
   const { events } = readEventsSoFar(path);
   const { verdict, why } = documents.report;
   const { seq = 0, t = 0 } = events.at(-1) ?? {};

@@ -30,7 +30,8 @@ export async function readUpRun(folder: string, env: Readonly<Record<string, str
   const runId = basename(folder);
   const { lock, report } = readRunDocuments(folder);
   const up = (await presentRuns(env, systemClock)).runs.find((run) => run.runId === runId);
-  // On Kubernetes, the runner or a relay after it forwards ports to the pods, so either is a sign that nodes are up.
+  // On Kubernetes, the runner forwards ports to the pods, and a relay takes over later. Either process shows that nodes
+  // are up.
   const runsPods = runsIn(lock.plan.deployer, "pods") && Boolean(up?.runner);
   const relays = up?.processes.filter(({ node }) => node === "relay") ?? [];
   const nodes = [...(up?.processes ?? []).filter(({ role }) => role === "node"), ...(up?.things ?? []), ...relays];

@@ -37,7 +37,10 @@ const CHECKS: Readonly<Record<Backend, (place: Surroundings) => Promise<readonly
   kubernetes: checkKubernetes,
 };
 
-/** Checks concurrently what one backend needs, or all and real nodes. Takes at most 3 s without a trial pod. */
+/**
+ * Checks the prerequisites of one backend, or by default those of all backends and of real nodes. The checks run
+ * concurrently, and take at most 3 s without a trial pod.
+ */
 export async function diagnose(place: Surroundings, only?: string): Promise<readonly Diagnosis[]> {
   const backends = BACKENDS.filter((of) => of === (only ?? of)).map(async (of) => {
     const findings = await CHECKS[of](place);

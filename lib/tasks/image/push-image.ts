@@ -4,7 +4,10 @@ import { findTool } from "../../host/programs/find-tool.ts";
 import { KUBERNETES_DEFAULTS } from "../../model/backend/kubernetes.ts";
 import { task } from "../../plan/task.ts";
 
-/** Pushes an image to a registry, as a run would. Exported networks need this, and so do users who may only pull. */
+/**
+ * Pushes an image to a registry, as a run would. Exported networks need this task, and so do users whose runs may only
+ * pull images.
+ */
 export const pushImageTask = task<"registry" | "program">("push-image", {
   description: "Push the image for pods to a registry, without a Docker Engine",
   options: {

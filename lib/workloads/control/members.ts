@@ -62,7 +62,7 @@ export class Members {
     throw refusal("STATE", message, "Add the fault to the scenario's .allowFaults(...), or use another backend.");
   }
 
-  /** Returns the named nodes of the chain, by default those that can answer. */
+  /** Returns the blockchain nodes with these names, which must be running. Without names, returns all running nodes. */
   answering(verb: string, names?: readonly string[]): readonly [NodeRef, ...NodeRef[]] {
     for (const name of names ?? []) {
       checkKnown("node", name, this.nodes);

@@ -93,8 +93,8 @@ export class Payments {
   }
 
   /**
-   * Undoes a payment that only one side of a partition has. That side's nodes are paused while another side spends the
-   * same notes on a longer branch.
+   * Undoes a payment that exists on only one side of a partition. It pauses that side's nodes, while another side
+   * spends the same notes and builds a longer branch.
    */
   async reorg({ transaction: hash, to }: BodyOf<"reorg">) {
     const { links, processes, sides, skipping, waits } = this.#parts;
@@ -147,7 +147,10 @@ export class Payments {
     });
   }
 
-  /** Returns the nodes that can get a transaction, and the side with the most stake among those that can't. */
+  /**
+   * Returns the nodes on the sides of a partition that have a transaction. Of the other sides, it also returns the one
+   * with the most stake.
+   */
   async #sidesOf(hash: string) {
     const { members, sides, waits } = this.#parts;
     const tools = this.#tools;

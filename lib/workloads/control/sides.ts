@@ -1,4 +1,7 @@
-/** The sides into which calls have split a network, and how close they are to finalising different blocks. */
+/**
+ * Tracks the sides into which control API calls have split a network, and how close the sides are to finalising
+ * different blocks.
+ */
 
 import { formatDuration } from "../../core/duration.ts";
 import type { CodedError } from "../../core/errors.ts";
@@ -92,7 +95,7 @@ export class Sides {
   canAgree(cutsEnd: boolean): boolean {
     const [group, ...others] = this.groups(cutsEnd ? () => false : undefined);
     if (!group || others.length > 0) return false;
-    // The running nodes must have the longest chain. If a paused node has a longer one, they can't get it.
+    // The running nodes must have the longest chain, because they can't download a longer one from a paused node.
     return (this.chainOf(group)?.height ?? 0) >= (this.chainOf(this.#members.nodes)?.height ?? 0) && !this.haveSplit();
   }
 
@@ -171,7 +174,7 @@ export class Sides {
     ]);
   }
 
-  /** Returns true if a chain's final blocks are part of the canonical chain up to another chain's tip. */
+  /** Returns true if the first chain's last final block is canonical and no higher than the second chain's tip. */
   #isBehind({ lib }: Chain, { height }: Chain): boolean {
     const { feed } = this.#tools.ctx;
     return feed.isCanonical(lib) && (feed.block(lib)?.height ?? 0) <= height;

@@ -27,8 +27,8 @@ export function aftermathOf({ workloads }: Plan): Aftermath {
 function missesBlocks(fault: FaultOptions): boolean {
   const { isolates, links } = kindOf(fault);
   const loss = links?.effect(fault).loss ?? 0;
-  // A cut in both directions leaves no node unaware of missed blocks, because the nodes reconnect afterwards and tell
-  // each other their tips.
+  // After a cut in both directions, every node learns which blocks it missed, because the nodes reconnect and tell each
+  // other their tips.
   const reconnects = loss === 1 && !("oneWay" in fault && fault.oneWay);
   return isolates === true || (loss > 0 && !reconnects);
 }

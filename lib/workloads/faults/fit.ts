@@ -20,8 +20,8 @@ export interface NetworkThen {
 }
 
 /**
- * Returns the nodes that a fault needs but that are down, or null if the fault can run. A link fault needs at least one
- * link with both ends running. If there is no such link although its targets are running, the list is empty.
+ * Returns the stopped nodes that a fault needs, or null if the fault can run. A link fault needs at least one link with
+ * both ends running. Returns an empty list if the fault's targets run but it has no such link.
  */
 export function missingFor(
   fault: PlannedFault,

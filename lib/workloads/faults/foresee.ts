@@ -75,7 +75,8 @@ function foreseeFaults(
 
 /**
  * Finds the upgrades whose rounds may be omitted: those at random times, and those that are rolled back and repeated
- * indefinitely. Maps each of their faults to the first fault of its round.
+ * indefinitely. A round is one upgrade of all targets, including its rollback. The result maps each fault to the first
+ * fault of its round.
  */
 export function optionalRounds(schedule: readonly PlannedFault[]): ReadonlyMap<string, string> {
   const rounds = new Map<string, string>();

@@ -47,8 +47,8 @@ export interface PlannedTimes {
   readonly minDelayMs: number | null;
   readonly maxDelayMs: number | null;
   /**
-   * The state that the target must be in when the fault starts, such as `downloading`. Most states are awaited, but a
-   * kill can bring about `stopping` or `writing` itself.
+   * The state that the target must be in when the fault starts, such as `downloading`. The fault usually waits for the
+   * state, but a kill can cause `stopping` or `writing` itself.
    */
   readonly when?: Moment | undefined;
 }

@@ -142,7 +142,10 @@ export function occurrence(options: FaultOptions, id: string, at: number, networ
   return turns(options, targets, programs).map((turn) => ({ kind: options.kind, ...turn, at, options, sequence }));
 }
 
-/** Returns the nodes that a fault names as sides or as ends of links, instead of `targets`. If it names services, only they count. */
+/**
+ * Returns the names in a fault's `groups` or `links`, which replace `targets`. If some of the names are services,
+ * returns only those.
+ */
 function namedIn(options: FaultOptions, nodes: readonly PlannedNode[]): readonly string[] | null {
   const named = ("groups" in options ? options.groups : null) ?? ("links" in options ? options.links : null);
   if (!named) return null;

@@ -160,7 +160,10 @@ export class PeerEnd {
     return await within(this.#ctx, TAKES_MS, () => this.has(block.id));
   }
 
-  /** Passes on another node's blocks. Gossip comes first, because it also reaches this node's neighbours. */
+  /**
+   * Relays another node's blocks to this node. It tries gossip before a download, because gossip also reaches this
+   * node's neighbours.
+   */
   async relay(from: PeerEnd, outlines: readonly BlockOutline[]): Promise<void> {
     const blocks = await from.fetchAll(outlines);
     const last = blocks.at(-1);

@@ -28,7 +28,7 @@ interface Survey {
 interface Request {
   /** The blocks that the node must serve, oldest first. The peer knows the parent of the first, and wants the last. */
   readonly path: readonly BlockOutline[];
-  /** Further blocks that the peer names before and after that parent. */
+  /** Further ids for the peer's list of known blocks. They go before and after the parent of the path's first block. */
   readonly before?: readonly HeaderId[];
   readonly after?: readonly HeaderId[];
   /** The number of blocks at the start of the path that the node may leave out, because the peer names a fork of them. */
@@ -97,7 +97,7 @@ async function download({ rules, target }: Bench, request: Request): Promise<Mis
   for (let due = 0; due < path.length; ) {
     const known = [...before, must(path[due], "a block").parent, ...after];
     const ask = async () => (await target.link.download(want, known)) ?? [];
-    // A node that serves too many downloads at once refuses one more.
+    // Retry once, because a node refuses a download while it is serving too many others.
     const answer = await ask().then((blocks) => (blocks.length > 0 ? blocks : ask()));
     if (answer.length === 0) return [...mistakes, { defect: "refused", at: due }];
     const served = answer.map((bytes) => path.findIndex((block) => rules.canRead({ ...block, bytes })));
@@ -110,7 +110,10 @@ async function download({ rules, target }: Bench, request: Request): Promise<Mis
   return mistakes;
 }
 
-/** Returns the first mistake of a download. A repeat of the last final block comes last, so that it hides no other. */
+/**
+ * Returns the first mistake in a download. A repeat of the last final block has the lowest priority, so that it can't
+ * hide another mistake.
+ */
 async function mistakeOf(bench: Bench, request: Request, earlier: Survey): Promise<Mistake | undefined> {
   const mistakes = await download(bench, request);
   if (mistakes.length === 0) return undefined;
@@ -150,7 +153,10 @@ async function judged(bench: Bench, survey: Survey, requests: readonly Request[]
   return result;
 }
 
-/** Asks for blocks that follow a final block. A node keeps these apart from the blocks that can still change. */
+/**
+ * Asks for the blocks that follow a final block. A node stores final blocks separately from those that can still
+ * change.
+ */
 export const afterFinalBlocks: Trial = async (bench) => {
   const { k } = bench.ctx.plan.consensus;
   const survey = await grown(bench, ({ chain, finals }) =>
@@ -167,7 +173,10 @@ export const afterFinalBlocks: Trial = async (bench) => {
   ]);
 };
 
-/** Asks for blocks that aren't final: from the last final block, from a later one, and from and up to a fork. */
+/**
+ * Asks for blocks that aren't final. The downloads start at the last final block, start at a later block, and start or
+ * end on a fork.
+ */
 export const afterRecentBlocks: Trial = async (bench) => {
   const survey = await grown(bench, ({ chain }) => 3 - chain.length);
   const { chain, finals } = survey;

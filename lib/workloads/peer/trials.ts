@@ -35,7 +35,10 @@ const LOGGED_MS = 3_000;
 const MAX_UNEXPLAINED = 3;
 /** The time in a node's log can differ from the run's by this much. */
 const LOG_CLOCK_MS = 250;
-/** The honest peer answers later than the faulty one, so that a node which takes the first answer meets the fault. */
+/**
+ * The honest peer answers this much later than the faulty one, so that a node which takes the first answer gets the
+ * faulty one.
+ */
 const HONEST_DELAY_MS = 200;
 const ANNOUNCES = 4;
 

@@ -11,8 +11,8 @@ import type { StepHost } from "./tools.ts";
 /** Time for a busy machine to answer and pass blocks on, in ms. Five slots are added to this. */
 const BUSY_MS = 15_000;
 /**
- * Real nodes lose slots while they make proofs, and lose blocks to forks. So deadlines assume that only this share of
- * the slots that they win adds a block.
+ * Real nodes miss slots while they make proofs, and lose blocks to forks. So deadlines assume that only this fraction
+ * of their winning slots adds a block to the chain.
  */
 const REAL_PACE = 0.5;
 /** The time for the proofs of work and of quota that a node makes before it sends a transaction through Blend. */
@@ -54,7 +54,10 @@ export function timeForBlend({ ctx: { plan } }: StepHost): number {
   return BLEND_WORK_MS + blendDelaySlots(plan) * plan.consensus.slotMs;
 }
 
-/** Returns the chance of a block per slot for the node that reaches the least stake. */
+/**
+ * Returns the probability of a block per slot on the weakest side of a partition, among the sides that contain these
+ * nodes.
+ */
 function occupancyAround({ ctx: { cluster, nodeKind, plan }, recorded }: StepHost, names: readonly string[]): number {
   const running = cluster.running().map(({ planned }) => planned);
   const groups = groupsNow(recorded, plan, running);

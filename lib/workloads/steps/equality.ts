@@ -4,7 +4,7 @@ import { isPlainObject } from "../../plan/read.ts";
 
 /**
  * Compares deeply, as Vitest's `toEqual` does, except that a number equals a bigint of the same value. Returns null if
- * the answer depends on what objects hide, such as two promises.
+ * the answer depends on internal state that can't be inspected, as with two promises.
  */
 export function equals(value: unknown, expected: unknown): boolean | null {
   if (Object.is(value, expected)) return true;
@@ -77,7 +77,7 @@ function membersOf(value: object): readonly PropertyKey[] {
   return Reflect.ownKeys(value).filter((key) => Object.prototype.propertyIsEnumerable.call(value, key));
 }
 
-/** The key under which a copy stores its original's content other than properties. */
+/** The key under which a copy stores any content of the original that isn't in properties. */
 const CONTENT = Symbol("content");
 
 /**

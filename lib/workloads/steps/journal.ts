@@ -195,7 +195,10 @@ function placed({ code, message, hint, at: own, quoted }: CodedError, at: string
   return new CodedError(code, message, { ...(hint !== undefined && { hint }), at: own ?? at, quoted });
 }
 
-/** Recognises the errors of `node:assert`, Chai and their like. Any other error of the user's code may be a timeout. */
+/**
+ * Recognises assertion errors from `node:assert`, Chai and similar libraries. Any other error from the user's code may
+ * be a timeout.
+ */
 function isAssertion(thrown: unknown): boolean {
   return thrown instanceof Error && thrown.name === "AssertionError";
 }

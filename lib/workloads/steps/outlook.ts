@@ -59,7 +59,7 @@ export class Outlook {
     return this.#steady && now - this.#steady.since >= STEADY_MS ? REASONS[need] : null;
   }
 
-  /** Notes that the wait is over, or can go on by itself. */
+  /** Marks the wait as no longer stuck: it has ended, or can succeed without another step. */
   end(): void {
     this.#steady = undefined;
     this.#tools.branches.setStuck(false);

@@ -104,7 +104,7 @@ export function toolsOf(steps: Steps): StepTools {
   return must(TOOLS.get(steps), "the tools of the steps");
 }
 
-/** Returns the tools whose steps a journal records. */
+/** Returns the tools for running steps, which record each step in this journal. */
 export function stepTools(host: StepHost, journal: Journal, hasOwnWork = () => false): StepTools {
   return {
     ...host,
@@ -215,7 +215,7 @@ export class StepRunner {
 
   #breakOff(): void {
     const { clock, driveEnds, plan } = this.#host.ctx;
-    // Unless the steps have reached their time limit, they were interrupted and haven't failed. Allow 10 ms, because a
+    // Steps that stop before their time limit were interrupted, so they don't count as failed. Allow 10 ms, because a
     // timer can fire a moment early.
     if (clock.now() < driveEnds - 10) return this.#journal.breakOff();
     this.#journal.breakOff(({ title, nodes }) => ({

@@ -56,14 +56,14 @@ export interface OwnWork {
   stop(): void;
 }
 
-/** The services that a run lends to its steps. */
+/** The facilities that a run provides to its steps. */
 export interface StepHost {
   /**
    * The run's context. Calls of its `cluster.control` aren't recorded as events, so use it only for faults that record
    * their own events.
    */
   readonly ctx: RunContext;
-  /** Acts on nodes and links as the work of a step. The run counts what these calls do as faults. */
+  /** Controls nodes and links on behalf of a step. The run counts the effects of these calls as faults. */
   readonly control: NodeControl;
   /** The cluster for the user's own code, whose calls count as faults too. */
   readonly lentCluster: Cluster;
@@ -98,7 +98,7 @@ export interface StepHost {
    * step can fulfil it.
    */
   readonly ownsNodes: boolean;
-  /** True while a person looks into a run that has failed. A step that fails then doesn't end the others. */
+  /** True while a failed run is paused for a person to inspect it. A step that fails then doesn't end the others. */
   readonly isPaused?: boolean;
   /** Begins to watch the timers, sockets and processes of the user's code. Absent in a simulation, which allows none. */
   readonly watchOwnWork?: (isOwnCode: () => boolean) => OwnWork;
@@ -106,7 +106,7 @@ export interface StepHost {
   readonly lookMs: number;
   /** Does work on real files or processes. In a simulation, no time passes meanwhile. */
   outside<T>(work: () => Promise<T>): Promise<T>;
-  /** Returns the absolute path of a node's folder, if the node runs on this machine's own files. */
+  /** Returns the absolute path of a node's folder, if the node runs directly on this machine's file system. */
   folderOf(node: string): string | undefined;
   /** Opens the file of `byHand`. Absent in a simulation. */
   readonly openCommands?: (file: string) => Promise<CommandFile>;
@@ -114,7 +114,7 @@ export interface StepHost {
   snapshots(): SnapshotStore;
   /** Returns the calls in the user's own files that led to this error, or to the present call, innermost first. */
   callsOf(error?: Error): readonly Source[];
-  /** Returns a digest of the code of these calls. It doesn't depend on their lines. */
+  /** Returns a digest of the code of these calls. The digest doesn't depend on their line numbers. */
   digestOfCalls(calls: readonly Source[]): string;
 }
 

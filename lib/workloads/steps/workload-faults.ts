@@ -64,8 +64,8 @@ export class WorkloadWithFaults implements Workload {
   }
 
   /**
-   * Completes the faults that were still active when the workloads ended. Returns a fault that had its full time, but
-   * showed no effect.
+   * Completes the faults that were still active when the workloads ended. Returns a fault that ran for its full
+   * duration but showed no effect, if there is one.
    */
   async #complete({ ctx, recorded }: StepHost) {
     if (this.#runs.length === 0) return undefined;

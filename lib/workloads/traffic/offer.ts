@@ -100,8 +100,8 @@ export function requestError(thrown: unknown, signal: AbortSignal): string {
 }
 
 /**
- * Returns one node for each other program in the run, among the nodes that have the same tip as this one. A request
- * that may or may not be accepted can then be sent to every program, to compare their answers.
+ * Returns one node for each other program in the run, among the nodes that have the same tip as this one. If a request
+ * has no single correct outcome, the caller can then send it to every program and compare the answers.
  */
 export function counterpartsOf({ cluster, feed }: RunContext, { planned }: RunningNode): RunningNode[] {
   const others = cluster.running().filter((node) => node.planned.program !== planned.program);

@@ -4,7 +4,7 @@ import type { ValidationError } from "../../model/validation-error.ts";
 /** Named wallets that belong to one workload, so that no other traffic spends their notes. */
 type OwnWallets = NonNullable<Plan["wallets"]["named"]>;
 
-/** Returns the wallets of a plan with those that a workload needs. */
+/** Returns a plan's wallets plus those that a workload needs. */
 export function withOwnWallets(wallets: Plan["wallets"], own: OwnWallets): Plan["wallets"] {
   const { named = [] } = wallets;
   return { ...wallets, named: [...named, ...own.filter((wallet) => !named.some(({ name }) => name === wallet.name))] };
@@ -24,7 +24,7 @@ export function missingWallets(
   return [{ code: "NR-PLAN-FUNDS", path: "", message, hint: "Leave that wallet to the workload, which adds it." }];
 }
 
-/** Returns the error for an attached run with a workload that may harm a node. */
+/** Returns the error for using a workload that may harm nodes in a run that attaches to an existing network. */
 export function onlyOwnNodes(workload: string): ValidationError[] {
   const message = `the workload ${workload} can crash or overload a node, so it only goes to nodes that the run starts`;
   const hint = "Let the scenario start its own nodes, with nomos-run run, or remove the workload.";

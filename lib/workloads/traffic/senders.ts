@@ -12,7 +12,7 @@ import { fittedShare, WorkloadStage } from "./stage.ts";
 import { recordMempoolRules, traceWaiting } from "./tracing.ts";
 import { type Tracked, Tracker, UNSENT } from "./tracker.ts";
 
-/** On real nodes, a send waits for a free sender for the mean time of this many blocks. */
+/** On real nodes, a send waits at most this many mean block intervals for a free sender. */
 const WAIT_BLOCKS = 6;
 
 /** A node's answer: the transaction that it accepted, or its reason for a refusal. */

@@ -33,7 +33,10 @@ export interface TrackerRules<Tx> {
   readonly kind: keyof typeof PATIENCE_BLOCKS;
   /** Builds and sends one attempt. Returns false if the transaction still counts as unsent. */
   attempt(stage: WorkloadStage, tx: Tx): Promise<boolean>;
-  /** Returns the number of blocks above the one that has any of its attempts; undefined if the chain has none. */
+  /**
+   * Returns the number of blocks above the block that includes an attempt of the transaction; undefined if no attempt
+   * is in the chain.
+   */
   depthOf(tx: Tx, feed: BlockFeed): number | undefined;
   /** At this depth, a transaction is no longer tracked. */
   readonly finalDepth: number;
@@ -126,7 +129,10 @@ export class Tracker<Tx extends Tracked> {
     stage.tasks.add(this.attempt(stage, tx));
   }
 
-  /** Resends what is due after a change of the chain. Without `change`, it catches up on all that it has missed. */
+  /**
+   * Resends the transactions that are due after a change of the chain. Without `change`, it first catches up on all
+   * changes that it has missed.
+   */
   follow(stage: WorkloadStage, change?: HeadChange): void {
     const { feed } = stage.ctx;
     const abandoned = this.update(feed, change?.removed.length !== 0);

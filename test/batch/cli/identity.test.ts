@@ -17,7 +17,7 @@ test("--last-failed finds a test that has moved in its list, and reports an erro
   assert.match(await say("run --last-failed"), /^exit 64.*no longer has the failed test "bad"/s);
 });
 
-test("--last-failed runs all scenarios of an edited feature that have the title of the failed one", async (t) => {
+test("after a feature file is edited, --last-failed runs all its scenarios that have the failed scenario's title", async (t) => {
   const start = 'Scenario: Same\nGiven I have a cluster with capacity of 1 nodes\nAnd I start node "A"\n';
   const { say, edit } = projectFolder(t, {
     "a.feature": `Feature: F\n${start}Then node "A" is at height 99 in 1 seconds\n${start}`,

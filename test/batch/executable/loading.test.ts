@@ -72,7 +72,7 @@ test("the executable unpacks the esbuild that it contains, into a folder that on
   const installed = `../../../node_modules/@esbuild/${process.platform}-${process.arch}/bin/esbuild`;
   assert.ok(original.equals(readFileSync(join(import.meta.dirname, installed))));
 
-  // The executable doesn't run another file that has replaced the unpacked esbuild.
+  // If the unpacked esbuild was replaced by another file, the executable doesn't run that file.
   writeFiles(folder, { "b.scenario.ts": UNPACKING, "c.scenario.ts": UNPACKING });
   writeFileSync(unpacked, `#!/bin/sh\ntouch '${folder}/was-run'\n`);
   assertPlanned(plan(folder, "b.scenario.ts"));

@@ -56,7 +56,7 @@ function builtBy(build: string, runs: readonly Made[]): readonly Released[] {
   }));
 }
 
-/** Copies the runs into a new folder, laid out as users have them, which commands may write to. */
+/** Copies the runs into a new folder that commands may write to. It has the same layout as a user's project. */
 function stored(t: TestContext): string {
   const cwd = scratch(t);
   for (const { run, folder } of RUNS) cpSync(folder, join(cwd, ".nomos-run/runs", run), { recursive: true });

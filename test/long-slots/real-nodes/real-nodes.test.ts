@@ -8,7 +8,10 @@ import { MAIN_PATH } from "../../support/marks.ts";
 import { latestRun, nomosRun, readEvents, readReport, scenario, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
-/** Writes a program that runs these lines as a node, and otherwise answers as the newest release does. */
+/**
+ * Writes a script that runs these shell lines when it is started as a node. It answers `--version` and `--check-config`
+ * as the newest release does.
+ */
 function program(folder: string, asNode: string): string {
   const path = join(folder, "node");
   const questions = `case "$*" in *--version*|*--check-config*) exec ${LOGOS_NODE} "$@";; esac`;

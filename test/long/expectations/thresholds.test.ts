@@ -246,7 +246,7 @@ test("a threshold can apply to a single node", async () => {
   await assert.rejects(simulate(written("validator-7"), { seed: "single" }), /there is no node validator-7/);
 });
 
-test("a failed threshold shows enough digits to differ from its limit, and a threshold without samples is named", () => {
+test("a failed threshold prints enough digits to tell the value from the limit, and the check names a threshold that has no samples", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   recording.at(5_000, "metric.recorded", { by: "w", name: "slowMs", value: 2_004 });
   recording.at(5_000, "metric.recorded", { by: "w", name: "quickMs", value: 0.04 });

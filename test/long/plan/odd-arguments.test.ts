@@ -35,7 +35,7 @@ const SETTINGS = { options: { waitMs: 1, text: "a" }, unscaled: ["waitMs"], metr
 const judge = () => ({});
 const closure = () => undefined;
 
-/** Valid arguments for every builder method that takes any, by the builder that has the method. */
+/** Valid arguments for every builder method that takes arguments, grouped by builder. */
 const CALLS: Record<string, readonly (readonly [method: string, ...args: unknown[]])[]> = {
   scenario: [
     ["topologyWith", closure],
@@ -165,8 +165,7 @@ function* variantsOf<T>(valid: T): Generator<T> {
 
 let calls = 0;
 /**
- * Decides whether to try the next call. A short test run tries only every fifth call, which still covers each odd value
- * in turn.
+ * Decides whether to try the next call. A short test run tries only every fifth call, but still uses every odd value.
  */
 const isTried = () => calls++ % 5 < repeats({ few: 1, usual: 5 });
 

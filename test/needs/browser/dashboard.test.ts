@@ -37,7 +37,10 @@ async function boxOf(locator: Locator) {
   return must(await locator.boundingBox(), `the box of ${String(locator)}`);
 }
 
-/** Asserts that the verdict, the description, the key metrics and the explaining chart need no scrolling. */
+/**
+ * Asserts that the verdict, the description, the key metrics and the chart that explains the verdict are visible
+ * without scrolling.
+ */
 async function assertFirstScreen(page: Page, verdict: string): Promise<void> {
   assert.equal(await page.locator("h1").innerText(), `${verdict} shown`);
   const description = page.getByLabel("What was tested");

@@ -75,7 +75,7 @@ test("the page of a passed search lists the themes and faults that it never trie
   await assertOnFirstScreen(page, ".course", ".gap");
 });
 
-test("--ui follows a search and serves its reports, and an interrupted search leaves its page", async (t) => {
+test("--ui shows a running search and serves its reports, and the search's page remains after an interruption", async (t) => {
   const cwd = scratch(t);
   const file = writeBuggy(cwd, { kind: "panic-in-task" }, 3, SMALL);
   const browser = await launch(t);

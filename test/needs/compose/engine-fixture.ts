@@ -42,7 +42,7 @@ export async function thingsInEngine(runId: string, env: Record<string, string> 
   return (await Promise.all(kinds.map((kind) => thingsOfKind(kind, runId, env)))).flat().toSorted();
 }
 
-/** Waits until the engine has a run's first network, or its first container that isn't one of the network tools. */
+/** Waits until the engine has a run's first network or first container. Containers of the network tools don't count. */
 export async function firstInEngine(kind: Kind, runId: string): Promise<void> {
   await waitFor({
     clock: systemClock,
@@ -58,8 +58,8 @@ export async function firstInEngine(kind: Kind, runId: string): Promise<void> {
 }
 
 /**
- * Lists the processes that are left of a run or, if there are none, what is left in a Docker Engine. Querying the
- * engine all the time would slow down the guardian's cleanup.
+ * Lists a run's leftover processes. Only if there are none does it list the leftovers in the Docker Engine, because
+ * constant queries would slow down the guardian's cleanup.
  */
 async function leftOfRun(runId: string, env: Record<string, string>): Promise<string[]> {
   const processes = markedProcesses(runId);

@@ -10,7 +10,10 @@ import { docker, type Peer, sharedPeers, startPeers, toolsLeft } from "./filter-
 
 const peer = ({ address }: Peer) => ({ to: address, cut: false, delayMs: 0, jitterMs: 0 });
 const KB = 1_000;
-/** Time limit for 400 kB without a bandwidth limit. A machine with a third of its processor time needed 1.6 s. */
+/**
+ * Time limit for sending 400 kB without a bandwidth limit. This took 1.6 s on a machine throttled to a third of its CPU
+ * time.
+ */
 const FAST_MS = 4_500;
 
 const borrow = sharedPeers(["a", "b", "c"]);
@@ -26,7 +29,8 @@ test("a bandwidth limit for one peer doesn't affect other peers", async (t) => {
   await filters.apply(a.container, { incoming: [], outgoing: [{ ...peer(b), bandwidthKbit: 500 }] });
   assert.equal((await filters.inForce(a.container))?.shaped.length, 1);
   const [slow] = await Promise.all([a.stream(b, 400 * KB), streamsFast(a, c)]);
-  // Runs separately, because its acknowledgements would wait in the limited queue.
+  // The transfer from b to a runs afterwards, because its acknowledgements would otherwise wait behind the slow
+  // transfer.
   await streamsFast(b, a);
   t.diagnostic(`400 kB in ${Math.round(slow)} ms at 500 kbit/s`);
   // At this bandwidth, the transfer takes 6.4 s, minus the first burst.

@@ -20,7 +20,7 @@ const BATCH = 200;
 
 const borrow = sharedPeers(["a", "b", "c"]);
 
-/** Returns a function that tells how much a peer has received from another one since now. */
+/** Starts counting. The returned function reports how much a peer has received from another peer since this call. */
 async function counter(at: Peer, from: Peer): Promise<() => Promise<{ udp: number; tcp: number }>> {
   const total = async () => {
     const { udp, tcp } = await at.got();
@@ -134,8 +134,8 @@ test("a one-way partition still lets datagrams through in the opposite direction
 });
 
 test("a loss rate of 0.3 drops about 30% of 2,000 datagrams", async (t) => {
-  // Use peer c instead of a. Other tests partition a from b, and this rule would count the retransmissions of their
-  // connections.
+  // Use peer c instead of a. Other tests partition a from b, and the loss rule would count the retransmissions between
+  // those two peers.
   const network = await borrow(t, ["c", "b"]);
   const [c, b] = network.peers as [Peer, Peer];
   const atB = await counter(b, c);

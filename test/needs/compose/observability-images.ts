@@ -31,7 +31,7 @@ export async function imageOf(t: TestContext, name: string, file: string, ...fir
   return image;
 }
 
-/** Builds a small image whose server only answers requests, since the real programs may not be installed. */
+/** Builds a small image with a stub server, because the real programs may not be installed. */
 export function serverImage(t: TestContext, name: string, ...first: string[]): Promise<string> {
   const file = join(scratch(t), name);
   execFileSync("cc", ["-pthread", "-o", file, join(import.meta.dirname, "server-stand-in.c")]);

@@ -5,8 +5,8 @@ import { json } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 
 /**
- * Opens a socket to this machine's engine that reports it as rootless, like an engine with a separate network. Passes
- * everything else on unchanged. Returns the value for DOCKER_HOST.
+ * Opens a proxy socket to this machine's Docker Engine, and returns the value for DOCKER_HOST. The proxy reports the
+ * engine as rootless, like an engine with a separate network. It forwards everything else unchanged.
  */
 export async function rootlessDoor(t: TestContext, folder: string): Promise<string> {
   const path = join(folder, "docker.sock");

@@ -54,8 +54,8 @@ async function firstNode({ cluster }: BackendRun, starts: number): Promise<Runni
 const touchClaims = (namespace: string) => kubectl(`label pvc --all --overwrite at=${Date.now()} -n ${namespace}`);
 
 /**
- * Keeps the namespace's volume claims Pending, as happens briefly on a busy cluster. Returns a function that ends this.
- * If only their status is held, the scheduler places their pods, but the kubelet can't mount them.
+ * Keeps the namespace's volume claims Pending, as happens briefly on a busy cluster. Returns a function that releases
+ * them. If `held` blocks only status updates, the scheduler places the pods, but the kubelet can't mount the volumes.
  */
 async function holdClaimsPending(
   t: TestContext,
@@ -74,7 +74,8 @@ async function holdClaimsPending(
   ];
   const policy = JSON.stringify({ apiVersion: "v1", kind: "List", items });
   const remove = () => kubectl("delete --ignore-not-found -f -", policy);
-  // A policy takes effect after a delay. This one also covers ConfigMaps, so that a dry run shows when it is active.
+  // A policy takes effect after a delay. This policy also blocks updates of ConfigMaps, so a dry run of such an update
+  // shows whether the policy is active.
   const tryUpdate = () => kubectl(`label configmap kube-root-ca.crt a=b --dry-run=server -n ${namespace}`);
   t.after(remove);
   await kubectl("create -f -", policy);

@@ -55,7 +55,9 @@ export function objectsIn(namespace: string): Promise<string> {
   );
 }
 
-/** Checks that a run has no processes here, and no objects in the cluster, by their names. */
+/**
+ * Checks that a run has no processes on this machine, and that no object in the cluster has the run's id in its name.
+ */
 export async function assertGone(runId: string): Promise<void> {
   assert.deepEqual(markedProcesses(runId), []);
   const names = await kubectl(`get namespaces,${ALL_KINDS} --all-namespaces -o name`);

@@ -6,7 +6,7 @@ import { kubectl } from "./cluster-fixture.ts";
 export const create = (namespace: string, object: object) =>
   kubectl(`create --validate=false -n ${namespace} -f -`, JSON.stringify(object));
 
-/** Imitates OpenShift: a pod must leave its user and group open, or take them from the namespace's range. */
+/** Imitates OpenShift: a pod must leave its user and group ids unset, or take them from the namespace's range. */
 export async function assignIds(t: TestContext, namespace: string): Promise<void> {
   const head = { apiVersion: "admissionregistration.k8s.io/v1", metadata: { name: namespace } };
   const validations = ["runAsUser", "fsGroup"].map((id) => ({
@@ -36,7 +36,7 @@ export async function limitContainers(namespace: string): Promise<void> {
   await create(namespace, { apiVersion: "v1", kind: "LimitRange", metadata: { name: "team" }, spec: { limits } });
 }
 
-/** Waits for this many pods, and posts the event with which an autoscaler announces a machine for each. */
+/** Waits for `count` pods. For each pod, posts the event that an autoscaler posts when it adds a machine. */
 export async function announceMachine(namespace: string, count: number): Promise<void> {
   let pods: { metadata: { name: string; uid: string } }[] = [];
   await eventually("the pods", async () => {

@@ -21,7 +21,10 @@ function build(cwd: string, options: readonly string[]): void {
   execFileSync("/usr/bin/clang", [...counting, ...options, SOURCE, "-o", join(cwd, "node")], { cwd: "/" });
 }
 
-/** Builds the node, and writes a scenario in which each of two nodes starts once. Steps start one of them again. */
+/**
+ * Builds the node, and writes two scenarios of two nodes. In `calm`, each node starts once. In `killed`, steps kill one
+ * node and start it again.
+ */
 function folderWithNode(t: TestContext, options = RELOCATION): string {
   const cwd = scratch(t);
   build(cwd, options);

@@ -130,7 +130,7 @@ test("on GitHub, the key of Cargo's cache covers the build command", async (t) =
   }
 });
 
-test("the CI job that compares builds accepts a build command with CRLF that deletes a file, keeps the full git history, and names the local edits that it discards", async (t) => {
+test("the CI job that compares builds accepts a build command that has CRLF line ends and deletes a file, and the job keeps the full git history and names the local edits that it discards", async (t) => {
   const { start, runJob } = await repository(t);
   const job = { script: `echo edit >${INPUTS}/one\n${GITLAB.script}`, depth: 0 };
   const { args, stderr } = await runJob(job, "change", {

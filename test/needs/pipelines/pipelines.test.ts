@@ -44,7 +44,10 @@ async function lint(t: TestContext, cwd: string): Promise<void> {
   assert.equal(audit.code, 0, audit.stdout + audit.stderr);
 }
 
-/** Returns the URL of a script that starts the executable. It answers --version itself, as a search often asks. */
+/**
+ * Returns the URL of a script that starts the executable. The script answers --version itself, because a search asks
+ * for the version often.
+ */
 async function nodeScript(t: TestContext): Promise<string> {
   const cwd = scratch(t);
   const { stdout } = await nomosRun(t, ["--version"], { cwd });

@@ -120,7 +120,7 @@ export const list = task("list", {
     const options = ["--noEmit", "--strict", "--target", "es2024", "--module", "nodenext", "--types", "node"];
     const files = ["--lib", "es2024,esnext.disposable", "shell.mts", "network.test.ts"];
     const { stdout } = spawnSync(compiler, [...options, ...files], { cwd: folder, encoding: "utf8" });
-    // The test framework is not installed here, so only its types may be missing.
+    // The test framework is not installed here, so ignore the errors about its missing types.
     const missing = stdout.split("\n").filter((line) => line !== "" && !/'vitest'|TS7006|TS7031/.test(line));
     assert.deepEqual(missing, []);
   });
@@ -155,7 +155,7 @@ console.log(plan.document.name, typeof run);`,
 
   // This test must observe the first download of a newer Node, so it comes before the other tests that use the old
   // Node.
-  test("on an old Node, the command fetches a newer one once and replaces itself with it", () => {
+  test("on an old Node, the command downloads a newer Node once and replaces its own process with that Node", () => {
     const old = nodeOf(PINNED.oldest);
     const npmCache = join(folder, "empty-npm-cache");
     const offline = { npm_config_offline: "true", npm_config_cache: npmCache };

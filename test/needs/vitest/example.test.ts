@@ -11,7 +11,10 @@ import { nomosRun, readReport, scratch } from "../../support/program.ts";
 
 const EXAMPLES = resolve(import.meta.dirname, "../../../examples");
 
-/** Exports the example as a user does, and installs its packages. The package nomos-run passes on the checkout's library. */
+/**
+ * Exports the example as a user does, and installs its packages. The installed nomos-run package only re-exports the
+ * checkout's library.
+ */
 async function example(t: TestContext): Promise<string> {
   const cwd = scratch(t);
   assert.equal((await nomosRun(t, ["docs", "examples/vitest", "--to", "."], { cwd })).code, 0);

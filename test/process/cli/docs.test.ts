@@ -77,7 +77,7 @@ test("the docs command suggests the explain command for an error code that the m
   assert.match(stdout, /^NR-HOST-LOOPBACK\n.*loopback device.*\n {2}nomos-run explain NR-HOST-LOOPBACK\n/);
 });
 
-test("the docs command takes a page as a link writes it or in any case, and warns of an unknown section", async (t) => {
+test("the docs command accepts a page as a relative link or with any capitalisation, and warns of an unknown section", async (t) => {
   const cwd = scratch(t);
   const docs = (name: string) => ask(["docs", name], { cwd });
   assert.deepEqual(await docs("../README.md"), await docs("README"));
@@ -101,7 +101,7 @@ test("the docs command searches for a flag that the manual has, and refuses any 
     assert.match((await ask(["docs", ...words], { cwd })).stderr, /NR-CLI-OPTION: .* has no option/, words.join(" "));
 });
 
-test("the docs command says when it has corrected a question, and when a search has found nothing", async (t) => {
+test("the docs command says when it has corrected a typo in the query, and when a search has found nothing", async (t) => {
   const cwd = scratch(t);
   const typo = await ask(["docs", "partiton"], { cwd });
   assert.deepEqual([typo.code, typo.stderr], [0, 'searching for "partition" instead\n']);
@@ -134,7 +134,7 @@ test("the docs command prints a file by its name alone, also if a page has a sim
   }
 });
 
-test("a search also finds the example or the schema that has the question as its name", async (t) => {
+test("a search of the manual also finds an example or a schema whose name matches the query", async (t) => {
   const cwd = scratch(t);
   for (const [question, name] of [
     ["smoke", "scenarios/smoke"],
@@ -157,7 +157,7 @@ test("the docs command writes nothing if a file is where it needs a folder", asy
   assert.deepEqual(readdirSync(cwd), ["scenarios"]);
 });
 
-test("the docs command takes an anchor in any case", async (t) => {
+test("the docs command accepts an anchor with any capitalisation", async (t) => {
   const cwd = scratch(t);
   assert.deepEqual(await ask(["docs", "checks#LOGS"], { cwd }), await ask(["docs", "checks#logs"], { cwd }));
 });

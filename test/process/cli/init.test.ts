@@ -28,7 +28,7 @@ test("git sees none of the folders that init and runs generate, unless such a fo
   ]);
 });
 
-test("init says if the pipeline that it keeps was written for another folder", async (t) => {
+test("init says so if the existing CI pipeline was written for another folder", async (t) => {
   const cwd = scratch(t);
   const init = async (folder: string) => (await ask(["init", folder, "--ci", "github"], { cwd })).stdout;
   assert.doesNotMatch(await init("network"), /doesn't name/);

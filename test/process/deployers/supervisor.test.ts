@@ -61,7 +61,9 @@ async function gatewayTo(t: TestContext, supervisorPort: number, nodePort: numbe
   return { gateway, server, api: await KubeApi.connect({ KUBECONFIG }, clock) };
 }
 
-/** Starts a supervisor of `cat`, a server in place of its node's API, and the runner's side of both. */
+/**
+ * Starts a supervisor that runs `cat` as its node, a fake server for the node's API, and the runner's clients for both.
+ */
 async function supervised(
   t: TestContext,
   { files = [], abandonAfterMs }: { files?: Launch["files"]; abandonAfterMs?: number } = {},

@@ -38,8 +38,8 @@ test("a node that is killed for lack of memory fails the run only if it used far
     });
     watch.see(run.events.at(-1)!);
   }
-  // Wait for one memory measurement. They happen once a second, so that timer is due before this one, however busy the
-  // machine is.
+  // Wait for one memory measurement. Measurements happen once a second, so the next one comes before this sleep ends,
+  // however busy the machine is.
   await sleep(1_300);
   const kill = async (node: string) => {
     kills++;

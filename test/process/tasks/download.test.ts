@@ -28,7 +28,7 @@ async function prepare(t: TestContext) {
       signal: AbortSignal.timeout(60_000),
       // The test clock runs twenty times as fast, so this is one real minute.
       silenceMs: 20 * 60_000,
-      // The server may be killed before it answers the last report.
+      // The server may be killed before it answers the last progress report.
       onProgress: (done) => void fetch(`${server.url}/received/${plan}/file.bin/${done}`).catch(() => undefined),
       ...options,
     });

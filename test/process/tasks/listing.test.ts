@@ -9,7 +9,7 @@ import { scratch } from "../../support/program.ts";
 const TASKS = `import { task } from "nomos-run";
 export const zip = task("zip", { description: "Packs it", options: { level: { summary: "how hard", default: "9" } }, run() {} });`;
 
-test("task lists one line for each task, the user's own first, and --help has a task's options", async (t) => {
+test("the task command prints one line per task with the user's tasks first, and --help shows a task's options", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "nomos.tasks.ts"), TASKS);
   const { code, stdout } = await ask(["task"], { cwd });
@@ -23,7 +23,7 @@ test("task lists one line for each task, the user's own first, and --help has a 
   assert.match((await help("zipp")).stderr, /NR-TASK-UNKNOWN[^]*Did you mean zip\?/);
 });
 
-test("a task's help and the JSON list hide the default of a secret, and the help leaves out an empty one", async (t) => {
+test("a task's help and the JSON list hide a secret option's default, and the help omits an empty default", async (t) => {
   const cwd = scratch(t);
   const options = 'token: { summary: "to log in", default: "hunter2" }, level: { summary: "how hard", default: "" }';
   writeFileSync(join(cwd, "nomos.tasks.ts"), TASKS.replace(/level: .*?}/, options));

@@ -149,14 +149,18 @@ test("a timeout and kill end a command and its children without ps, and print no
   assert.deepEqual([stdout, stderr], ["SIGTERM\nSIGKILL\nSIGTERM\n", ""]);
 });
 
-test("closing a shell kills a finished command's leftovers, on systems that hide such programs", SLOW, async (t) => {
-  const shell = openShell({ folder: "/", env: process.env, clock, signal, killsLeftovers: true });
-  const pid = Number((await shell.$`sleep 600 >/dev/null 2>&1 & echo $!`).stdout);
-  const left = identify(pid) ?? assert.fail("the program isn't running");
-  t.after(() => signalProcess(left, "SIGKILL"));
-  await shell.close();
-  await until("the program to end", () => lookAt(left) === null);
-});
+test(
+  "closing a shell kills the background processes of a finished command, on systems where the run's cleanup can't find them",
+  SLOW,
+  async (t) => {
+    const shell = openShell({ folder: "/", env: process.env, clock, signal, killsLeftovers: true });
+    const pid = Number((await shell.$`sleep 600 >/dev/null 2>&1 & echo $!`).stdout);
+    const left = identify(pid) ?? assert.fail("the program isn't running");
+    t.after(() => signalProcess(left, "SIGKILL"));
+    await shell.close();
+    await until("the program to end", () => lookAt(left) === null);
+  },
+);
 
 test("closing a shell doesn't wait for a command's zombie children", async (t) => {
   const folder = scratch(t);

@@ -6,7 +6,7 @@ import test, { type TestContext } from "node:test";
 import { ask } from "../../support/ask.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 
-/** `stop` sends the signal in SIGNAL to its own process, in the runs whose seed ends with AT. */
+/** The scenario `stop` sends the signal named in $SIGNAL to its own process if the run's seed ends with $AT. */
 const PLANS = `import { scenario } from "nomos-run";
 const base = (name) => scenario(name).topologyWith((t) => t.validators(1)).withRunDuration("20s");
 const { SIGNAL, AT = "", MENDED } = process.env;
@@ -92,7 +92,7 @@ test("a job that dies counts as unfinished, although another job passes after it
   assert.deepEqual(await repeated(), ["stop s"]);
 });
 
-test("--until-failure records the plans that its last round didn't reach as unfinished, but no later round", async (t) => {
+test("--until-failure records the plans that its last round didn't reach as unfinished, and records no later rounds", async (t) => {
   const { call, suites, repeated } = project(t);
   assert.equal((await call(["bad", "ok"], [...REPORTERS, "--until-failure"])).code, 1);
   assert.deepEqual(suites(), ["bad [repeat=1] red", "ok [repeat=1] red"]);

@@ -94,7 +94,8 @@ test(
       "all/helper.ts": "throw new Error('not a scenario');",
       "all/node_modules/x.scenario.ts": "throw new Error('not ours');",
     });
-    // The first shard's run folders, with their copies of the scenarios, are inside the folder that the second searches.
+    // The second shard searches a folder that contains the first shard's run folders, including their copies of the
+    // scenarios.
     assert.equal((await run("all --shard 1/2 --out all/results/one")).code, 0);
     const half = await say("summary all/results --reporter junit=half.xml");
     assert.deepEqual([half.code, half.stdout.split("\n").at(-2)], [3, "2 passed, shard 2/2 is missing"]);

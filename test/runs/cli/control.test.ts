@@ -321,7 +321,7 @@ describe("a network that up starts for a command", { concurrency: 2 }, () => {
       assert.deepEqual([code, stdout], [1, "expected 10, got 0\n"]);
       assert.match(stderr, /^ {2}again +nomos-run up net.scenario.ts --seed 7 -- sh -c 'set -e/m);
       const folder = latestRun(cwd);
-      // The exit code is the command's own, so only the verdict shows whether the machine disturbed the run.
+      // `up` exits with its command's code, so only the verdict shows whether the machine disturbed the run.
       assert.equal(readReport(folder).verdict, "failed", stderr);
       assert.match(stderr, /^FAILED .*: the command failed/m);
       assert.doesNotMatch(stderr, /step 1/);

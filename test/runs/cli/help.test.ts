@@ -50,7 +50,7 @@ describe("help and version", { concurrency: 4 }, () => {
       COMMANDS.map(({ name }) => name).toSorted(),
     );
     const all = stdout + (await nomosRun(t, ["run", "--help"], { cwd })).stdout;
-    // An example can't be wrapped, because it is copied.
+    // Example commands may exceed the width, because users copy them and a line break would break them.
     for (const line of all.split("\n")) assert.ok(line.length <= 100 || line.startsWith("  nomos-run "), line);
   });
 

@@ -15,53 +15,57 @@ import { timeOf } from "../../support/stopwatch.ts";
 /** Signals within half a second count as one. */
 const NEXT_MOMENT_MS = 600;
 
-test("Ctrl-C to the process group ends the run cleanly, even if a parent passes it on", MAIN_PATH, async (t) => {
-  const cwd = scratch(t);
-  const run = start(t, [scenario("chaos"), "--profile", "fast", "--seed", "interrupt"], { cwd, ownGroup: true });
-  await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
-  let said = "";
-  run.child.stdout?.on("data", (text: string) => {
-    said += text;
-  });
-  process.kill(-run.pid, "SIGINT");
-  process.kill(run.pid, "SIGINT");
-  let unheardAt = systemClock.now();
-  await waitFor({
-    clock: systemClock,
-    what: "the run to hear the signal",
-    timeoutMs: 60_000,
-    intervalMs: 5,
-    look: () => {
-      if (said.includes("taking everything down")) return { done: true, value: undefined };
-      unheardAt = systemClock.now();
-      return { done: false, seen: said };
-    },
-  });
-  // If this process stalled, another signal would count as a second Ctrl-C.
-  if (systemClock.now() - unheardAt < NEXT_MOMENT_MS / 2) process.kill(run.pid, "SIGTERM");
-  const { code, stderr } = await run.finished;
-  assert.equal(code, 130, stderr);
+test(
+  "Ctrl-C to the process group ends the run cleanly, even if a parent process also forwards the signal",
+  MAIN_PATH,
+  async (t) => {
+    const cwd = scratch(t);
+    const run = start(t, [scenario("chaos"), "--profile", "fast", "--seed", "interrupt"], { cwd, ownGroup: true });
+    await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
+    let said = "";
+    run.child.stdout?.on("data", (text: string) => {
+      said += text;
+    });
+    process.kill(-run.pid, "SIGINT");
+    process.kill(run.pid, "SIGINT");
+    let unheardAt = systemClock.now();
+    await waitFor({
+      clock: systemClock,
+      what: "the run to hear the signal",
+      timeoutMs: 60_000,
+      intervalMs: 5,
+      look: () => {
+        if (said.includes("taking everything down")) return { done: true, value: undefined };
+        unheardAt = systemClock.now();
+        return { done: false, seen: said };
+      },
+    });
+    // If this process stalled, another signal would count as a second Ctrl-C.
+    if (systemClock.now() - unheardAt < NEXT_MOMENT_MS / 2) process.kill(run.pid, "SIGTERM");
+    const { code, stderr } = await run.finished;
+    assert.equal(code, 130, stderr);
 
-  const folder = latestRun(cwd);
-  const report = readReport(folder);
-  assert.equal(report.verdict, "interrupted");
-  assert.equal(report.inventory.created, report.inventory.removed);
-  assert.deepEqual(report.errors, []);
-  // This line shows an orderly teardown: a second Ctrl-C would have killed the guardian before it wrote the line.
-  assert.match(readFileSync(join(folder, "guardian.log"), "utf8"), /removed: nothing is left\n$/);
-  const events = readEvents(folder);
-  assert.equal(events.at(-1)?.type, "run.ended");
-  assert.deepEqual(
-    events.filter((event) => event.type === "node.ended" && !event.expected),
-    [],
-  );
-  const logs = readdirSync(join(folder, "logs"));
-  for (const { name } of [{ name: "validator-0" }, { name: "executor-1" }]) {
-    assert.ok(logs.includes(`${name}.log`));
-    assert.ok(readFileSync(join(folder, "logs", `${name}.log`), "utf8").endsWith("\n"));
-  }
-  assert.deepEqual(markedProcesses(report.runId), []);
-});
+    const folder = latestRun(cwd);
+    const report = readReport(folder);
+    assert.equal(report.verdict, "interrupted");
+    assert.equal(report.inventory.created, report.inventory.removed);
+    assert.deepEqual(report.errors, []);
+    // This line shows an orderly teardown: a second Ctrl-C would have killed the guardian before it wrote the line.
+    assert.match(readFileSync(join(folder, "guardian.log"), "utf8"), /removed: nothing is left\n$/);
+    const events = readEvents(folder);
+    assert.equal(events.at(-1)?.type, "run.ended");
+    assert.deepEqual(
+      events.filter((event) => event.type === "node.ended" && !event.expected),
+      [],
+    );
+    const logs = readdirSync(join(folder, "logs"));
+    for (const { name } of [{ name: "validator-0" }, { name: "executor-1" }]) {
+      assert.ok(logs.includes(`${name}.log`));
+      assert.ok(readFileSync(join(folder, "logs", `${name}.log`), "utf8").endsWith("\n"));
+    }
+    assert.deepEqual(markedProcesses(report.runId), []);
+  },
+);
 
 test("SIGTERM ends the run with exit code 143", async (t) => {
   const cwd = scratch(t);

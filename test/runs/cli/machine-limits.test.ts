@@ -10,7 +10,8 @@ export default scenario("limited").topologyWith((t) => t.validators(2)).withRunD
 `;
 
 /**
- * Starts a run with a command that limits it. Returns the run's errors, and the numbers of started nodes and leftovers.
+ * Starts a run through a wrapper command that imposes a limit. Returns the run's errors, and the numbers of started
+ * nodes and of leftovers.
  */
 function runIn(t: TestContext, command: string, ...args: string[]) {
   const cwd = scratch(t);

@@ -60,7 +60,7 @@ const RECEIVERS: Readonly<
     (take, answer = Buffer.alloc(0)) =>
       createHttp2Server((request, response) => {
         void buffer(request).then((body) => {
-          // Five bytes frame each message.
+          // Each gRPC message starts with a header of five bytes.
           take(request.url, body.subarray(5));
           response.addTrailers({ "grpc-status": "0" });
           response

@@ -20,7 +20,7 @@ test("two parallel runs with the same seed have the same plan digest and fault s
   const cwd = scratch(t);
   const args = [scenario("chaos"), "--seed", "twins"];
   const started = [start(t, args, { cwd }), start(t, args, { cwd })];
-  // All faults are planned at once, so the rest of the runs would show nothing more.
+  // A run plans all its faults at once, so the test needn't wait for the runs to end.
   const runs = await waitFor({
     clock: systemClock,
     what: "the planned faults of both runs, or their end",

@@ -55,7 +55,10 @@ function folderWith(t: TestContext, source: string): string {
   return cwd;
 }
 
-/** Returns the files below a folder that have a secret in any encoding that keeps its letters. */
+/**
+ * Returns the files below a folder that contain a secret. It looks for the word CANARY, so it also finds escaped
+ * secrets.
+ */
 function leaksIn(folder: string): string[] {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = files.map(({ parentPath, name }) => join(parentPath, name));

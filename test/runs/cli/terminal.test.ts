@@ -67,7 +67,10 @@ export const first = talking("first");
 export const second = talking("second");
 `;
 
-/** Returns the lines that a terminal shows in the end. It knows only the sequences that move up and erase. */
+/**
+ * Returns the lines that a terminal shows in the end. This function handles only the escape sequences that move the
+ * cursor up or erase text.
+ */
 function linesLeftBy(written: string): readonly string[] {
   const lines = [""];
   let row = 0;

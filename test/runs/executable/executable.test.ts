@@ -12,7 +12,10 @@ import { MAIN_PATH } from "../../support/marks.ts";
 const root = join(import.meta.dirname, "../../..");
 const executable = join(root, "dist/nomos-run");
 
-/** The build's record beside the executable: the code that each part loads when it starts, from esbuild's metafile. */
+/**
+ * The record that the build writes beside the executable. It lists the code that each part loads at startup, according
+ * to esbuild's metafile.
+ */
 interface BuildRecord {
   readonly loads: Readonly<
     Record<string, { readonly bytes: number; readonly packages: Readonly<Record<string, number>> }>
@@ -205,7 +208,7 @@ test("the executable exits cleanly when the reader closes the pipe early", async
 
 test("plan doesn't load Node's slow built-in modules", () => {
   const heavy = ["crypto", "net", "perf_hooks", "stream", "tty"];
-  // Importing a module of Node would load others.
+  // Use getBuiltinModule, because an `import` of a built-in module would load other built-in modules too.
   const watch = `const { writeSync } = process.getBuiltinModule("node:fs");
 process.on("exit", () => writeSync(2, process.moduleLoadList.join("\\n")));
 `;

@@ -50,8 +50,8 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     assert.match(stdout, /PASSED +a, \w+ in \S+ on the fast clock/);
     const { endedAt, fastClockMs = 0 } = readReport(latestRun(cwd));
     assert.ok(Date.parse(endedAt) <= Date.now() && fastClockMs >= 180_000, stdout);
-    // Look at the quickest second of the fast clock, because a busy machine may slow the run as a whole. Only a jump
-    // makes such a second shorter than a real one.
+    // Check the fast-clock second that took the least real time, because a busy machine may slow down the run as a
+    // whole. That second can be shorter than a real one only if the clock jumped.
     const seconds = readEvents(latestRun(cwd)).flatMap((event) =>
       event.type === "observation" && event.by === "timer" ? Number(event.data["realMs"]) : [],
     );

@@ -6,7 +6,9 @@ import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
-/** Most slots have a block and k is small, so that the run is short. Such nodes may disagree by chance. */
+/**
+ * Most slots have a block and k is small, so that the run is short. With these settings, nodes may disagree by chance.
+ */
 const scenarioWith = (duration: string) => `import { leaders, scenario } from "nomos-run";
 export default scenario("leaders")
   .topologyWith((t) => t.networkFull().validators(3).activeSlotCoeff(0.8).securityParam(6))

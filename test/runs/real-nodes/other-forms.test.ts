@@ -185,9 +185,13 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     assert.ok(events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
   });
 
-  /** Sends each flaw from a wallet of its own. Returns the flaws that blocks included, and those that weren't sent. */
+  /**
+   * Sends one invalid transaction per flaw, each from its own wallet. Returns the flaws that blocks included, and those
+   * that weren't sent.
+   */
   async function fateOf(t: TestContext, flaws: readonly Flaw[], env: Readonly<Record<string, string>>) {
-    // Some flaws borrow the key of the first wallet that hasn't declared, so they start one after another.
+    // Send the transactions one after another, because some flaws use the key of the first wallet that hasn't declared
+    // a service.
     const calls = flaws.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${6 - i}, at: "${1 + 4 * i}s" })`);
     const source = scenarioWith(`.operationsWith((o) => o.${calls.join(".")}).withRunDuration("30s").seed("1")`);
     const { operations, events, output } = await run(t, env, source, STEADY_CLOCK);
@@ -200,7 +204,8 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     };
   }
 
-  // A second mistake in one of these transactions would keep it out of the chain.
+  // Check that each transaction has only its intended flaw: a second flaw would keep it out of the chain even when the
+  // node skips the rule.
   for (const rules of [
     {
       "zk-id-twice": "DuplicateZkId",

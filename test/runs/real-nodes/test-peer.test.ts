@@ -34,7 +34,7 @@ for (const [version, summary] of variants({
   });
 }
 
-test("the known repeat of the last final block doesn't hide a download that lacks its first block", async (t) => {
+test("the known bug that serves the last final block twice doesn't hide a download that lacks its first block", async (t) => {
   const cwd = scratch(t);
   const cases = '(peer) => peer.send("request-final-blocks").send("request-whole-chain")';
   const source = SCENARIO.replace("(peer) => peer", cases).replace("securityParam(20)", "securityParam(6)");

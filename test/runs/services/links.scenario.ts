@@ -1,6 +1,9 @@
 import { scenario } from "nomos-run";
 
-/** Reads lines with a time limit and a node. It queries that node, and logs whether the answer came in time. */
+/**
+ * Reads input lines that each give a time limit and a node. For each line, it queries the node and logs whether the
+ * answer came in time.
+ */
 const SCRIPT = `
 require("node:readline").createInterface({ input: process.stdin }).on("line", async (line) => {
   const [ms, name] = line.split(" ");

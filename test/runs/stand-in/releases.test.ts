@@ -34,7 +34,7 @@ function comparable(fact: Extract<Fact, { name: string }>): object {
 const named = (facts: Fact[]) =>
   new Map(facts.filter((fact) => "name" in fact).map((fact) => [fact.name, comparable(fact)]));
 
-/** Builds that the stand-in imitates by the same rules as the next build, so that only thorough runs test them. */
+/** Builds that only thorough runs test, because the stand-in imitates each by the same rules as the next build. */
 const BETWEEN = ["0.2.1"];
 const TRIED = variants({
   usual: RECORDINGS.filter(({ build }) => !BETWEEN.includes(build)),

@@ -74,7 +74,7 @@ function listing(path: string, depth = 3): unknown {
   return [path, link, names?.map((name) => listing(join(path, name), depth - 1))];
 }
 
-test("a task's output equals that of a forced run after random edits, also while it runs", async (t) => {
+test("a task's output equals the output of a forced run, after random edits before and during the task", async (t) => {
   const path = fc.constantFrom(...PATHS);
   const edit = fc.tuple(fc.constantFrom(...(Object.keys(EDITS) as (keyof typeof EDITS)[])), path, path);
   const edits = fc.array(edit, { maxLength: 3 });
@@ -155,7 +155,7 @@ test(
   },
 );
 
-test("a pattern of inputs sees the files that an earlier task has just written", async (t) => {
+test("a task's input glob matches the files that an earlier task has just written", async (t) => {
   const folder = project(t, "mkdir src");
   const tasks = [
     script("mktemp src/XXXXXX", { outputs: {} }, "first"),

@@ -9,8 +9,8 @@ import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 
 /**
- * A scenario that passes secrets in three ways: through the option's variable, as a value, and as a value for a task
- * that is referred to by name.
+ * The secrets of the scenario below. It passes them in three ways: through the option's environment variable, as a
+ * value, and as a value for a task that it refers to by name.
  */
 const CANARIES = { MY_SECRET: "canary-of-the variable's", HANDED: "canary-handed+over/=", NAMED: "canary-named" };
 

@@ -81,7 +81,7 @@ test("the runner runs and records a scenario's tasks before it deploys the netwo
 });
 
 test(
-  "the runner runs tasks before a simulation, and records the same events whether or not they were skipped",
+  "the runner runs tasks before a simulation, and records the same events whether or not the tasks were skipped",
   MAIN_PATH,
   async (t) => {
     const cwd = prepare(t);

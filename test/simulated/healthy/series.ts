@@ -12,7 +12,10 @@ export interface SeriesResult {
   readonly runs: number;
   /** Descriptions of runs that did not pass. */
   readonly alarms: readonly string[];
-  /** Number of blocks in all judged windows, the number that the plans forecast, and its standard deviation. */
+  /**
+   * The number of blocks in all judged windows. `expected` is the plans' forecast of that number, and `sigma` is the
+   * forecast's standard deviation.
+   */
   readonly blocks: number;
   readonly expected: number;
   readonly sigma: number;

@@ -1,8 +1,8 @@
 import { one, scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// A node that had not joined yet counted as down because of a fault, so no other node could be killed. It could also
-// be drawn as a target itself.
+// Regression test: a node that had not joined yet was counted as taken down by a fault, so no other node could be
+// killed. That node could also be drawn as a fault's target.
 export const expected: Expected = { verdict: "passed", ledger: { kill: "healed", restart: "healed", join: "healed" } };
 
 export default scenario("fault-before-join")

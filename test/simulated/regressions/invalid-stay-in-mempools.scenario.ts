@@ -1,8 +1,8 @@
 import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// Nodes may accept invalid transactions that no block may contain. These made conservation fail, because mempools never
-// became empty.
+// Regression test: nodes may accept invalid transactions that no block can include. The mempools then never became
+// empty, so the conservation check failed.
 export const expected: Expected = { verdict: "passed", ledger: {} };
 
 export default scenario("invalid-stay-in-mempools")

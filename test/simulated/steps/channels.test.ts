@@ -5,7 +5,7 @@ import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../
 
 const funded = () => mesh().wallet("alice", { notes: [1_000, 1_000] });
 
-test("a channel's messages are read back in order, apart from those of other channels", async () => {
+test("a channel's messages are read back in order, separately from those of other channels", async () => {
   const steps = funded().steps(async ({ nodes, nodes: [, b], wallets: { alice }, expect }) => {
     const first = await alice.inscribe("één", { channel: "zone" });
     await expect(first).toBeIncluded();

@@ -116,7 +116,7 @@ test("a node that joins dials its chosen peers, and the run knows these links", 
   assert.deepEqual([last?.node, last?.peers], ["validator-2", ["validator-0"]]);
 });
 
-test("a fault on a separate, shorter chain heals when that chain grows", async () => {
+test("a fault among nodes with their own shorter chain counts as healed once that chain grows", async () => {
   const run = await simulateSteps(async ({ nodes: [a, b, c], expect, faults }) => {
     await a.start();
     await expect(a).toReachHeight(60);

@@ -157,7 +157,10 @@ test("a missing or damaged snapshot is refused during planning", () => {
   for (const [snapshot, text] of cases) assert.match(problemsOf(network(), { snapshot }), text);
 });
 
-/** Replaces the first node's archive with one of these names in `cwd`, and corrects its digest. */
+/**
+ * Replaces the first node's archive with a new archive of the files in `names`, and updates the digest. `prepare`
+ * creates those files in `cwd`.
+ */
 function withArchive(names: string[], prepare: (cwd: string) => void): string {
   return copyOf(({ states: [state] }, path) => {
     const file = join(path, "validator-0.tgz");

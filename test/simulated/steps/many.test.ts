@@ -86,7 +86,7 @@ test("payments that lack notes say what is missing", async () => {
   assert.match(failureIn(poor).seen, /alice has 7,000 units and needs 8,000 units$/);
 });
 
-test("the step of an invalid payment says that it is invalid", async () => {
+test("the step title of an invalid payment says that the payment is invalid", async () => {
   const { events } = await run(async ({ wallets: { alice, bob } }) => {
     await alice.prepare.pay(bob, 5, { invalid: "no-inputs" });
     await alice.pay(bob, 5, { invalid: "unknown-note" });
@@ -108,6 +108,6 @@ const WRONG: readonly (readonly [WalletSteps, RegExp])[] = [
   [async ({ nodes: [a] }) => a.folder, /^validator-0 has no folder on this machine with the backend sim/],
 ];
 
-test("invalid calls for batches of payments, and calls that the simulation can't serve, are refused by name", async () => {
+test("invalid calls for payment batches, and calls that the simulation doesn't support, are refused with an error that names the problem", async () => {
   for (const [steps, message] of WRONG) assert.match(wrongUseIn(await run(steps)).message, message);
 });

@@ -33,7 +33,7 @@ for (const path of globSync(join(import.meta.dirname, "../../../scenarios/steps/
     });
     continue;
   }
-  test(`${name} passes with ${SEEDS} seeds, and a seed repeats it byte for byte`, async () => {
+  test(`${name} passes with ${SEEDS} seeds, and the same seed gives the same events byte for byte`, async () => {
     const { default: plan } = await importScenario(path);
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { report, stream } = await simulate(plan, { seed: String(seed) });

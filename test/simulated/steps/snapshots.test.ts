@@ -109,7 +109,7 @@ test("a snapshot replaces an older one at its path, but no other files", async (
   assertPassed(await simulateSteps(({ nodes: [a], snapshots }) => snapshots.save("one", { nodes: a, to })));
   assert.deepEqual(readdirSync(to).sort(), ["snapshot.json", "validator-0.tgz"]);
 
-  // The last two names replace the snapshot's own files.
+  // The last two names overwrite the snapshot's own files with the user's content.
   for (const name of ["notes.txt", "backup-1.tgz", "validator-1.tgz", "validator-0.tgz", "snapshot.json"]) {
     writeFileSync(join(to, name), "mine");
     const { message } = wrongUseIn(await simulateSteps(({ snapshots }) => snapshots.save("all", { to })));

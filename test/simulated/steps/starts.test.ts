@@ -18,7 +18,10 @@ async function passed(...given: Parameters<typeof run>): Promise<SimulatedRun> {
 
 const failure = async (steps: StepsFunction) => failureIn(await run(steps));
 
-/** Returns each record of links as `1>0,2`, with a `+` in place of `>` if it adds to the earlier ones. */
+/**
+ * Formats each `node.dialled` event as `node>peers`, such as `1>0,2`. A `+` replaces the `>` if a running node dials
+ * additional peers.
+ */
 function dialled({ events }: SimulatedRun): readonly string[] {
   return events
     .filter((event) => event.type === "node.dialled")

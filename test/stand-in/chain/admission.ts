@@ -22,7 +22,7 @@ export function flawOf({ opcode, payload }: Operation, proof: Proof, hash: strin
 
 function hasWrongProof({ opcode }: Operation, proof: Proof): boolean {
   if (!isSince("0.2.1")) return opcode === 17 && "ZkSig" in proof;
-  // The 0.2 releases know transfers inside a channel, but accept no kind of proof for them.
+  // The 0.2 releases recognise transfers inside a channel, but reject every kind of proof for them.
   return !(KINDS[opcode].proof in proof) || (opcode === 20 && !isSince(RECORDED));
 }
 

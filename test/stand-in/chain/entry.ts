@@ -11,7 +11,10 @@ export interface Entry extends StorageMarket {
   height: number;
   ledger: Ledger;
   epoch: number;
-  /** The notes that may lead in this epoch and their total value, and the notes for the next epoch. */
+  /**
+   * `aged` holds the notes that may lead in this epoch, and `stakeTotal` is their total value. `next` holds the notes
+   * for the next epoch.
+   */
   aged: Ledger;
   stakeTotal: number;
   next: Ledger;

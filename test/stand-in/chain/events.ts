@@ -4,7 +4,7 @@ import { BLOCK_REWARD } from "./fees.ts";
 import { noteIds, operationId } from "./hashes.ts";
 import type { Output } from "./types.ts";
 
-/** Returns the events of a block. Only deposits and claims have one. */
+/** Returns the events of a block. Only deposits and claims produce an event. */
 export function eventsOf({ block, parent }: Entry): object[] {
   const ops = block.transactions.flatMap(({ hash, ops }) => ops.map((op) => ({ hash, op })));
   if (!ops.some(({ op }) => op.opcode === 18 || op.opcode === 48)) return [];

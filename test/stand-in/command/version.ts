@@ -1,4 +1,4 @@
-/** The version that builds from source report. The recordings are of such a build. */
+/** A node that is built from source reports this version. The recordings come from such a build. */
 const FROM_SOURCE = "0.0.0";
 
 /** Tests set STAND_IN_VERSION to imitate old, new and unknown releases. */

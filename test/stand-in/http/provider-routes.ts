@@ -73,7 +73,7 @@ function adopt({ chain }: Node, request: Request) {
   throw failure(500, `Declaration DeclarationId([${[...fromHex(id)].join(", ")}]) not found in ledger`);
 }
 
-/** Providers come and go in the ledger, but the stand-in sends nothing through Blend. */
+/** These routes add and remove providers in the ledger, but the stand-in sends nothing through Blend. */
 export const providerRoutes: Routes = {
   "POST /blend/join": join,
   "POST /sdp/set-declaration-id": adopt,

@@ -18,7 +18,8 @@ function submit(node: Node, request: Request): string {
   const added = readBody(request, transaction);
   const fatal = added.proofs.length > 0 && added.ops.find(({ opcode }) => isChanged(`exits-on-opcode ${opcode}`));
   if (fatal) node.log.panic(`not implemented: opcode ${fatal.opcode}`, "core/src/mantle/ops/mod.rs:1:1");
-  // A node that doesn't read the proof of the last transfer can't tell whether it is missing or of another kind.
+  // If the node skips the check of the last transfer's proof, it can't notice that this proof is missing or of the
+  // wrong kind.
   if (skipsRule("InvalidProof") && added.ops.at(-1)?.opcode === 0)
     added.proofs[added.ops.length - 1] = { ZkSig: zkSign(added.hash, []) };
   const reason = refusalOf(added);

@@ -22,7 +22,10 @@ export interface Received extends Signed {
 }
 
 const hasVersion = () => !isSince("0.3.1");
-/** The stand-in has no binary form of most operations. The test peer passes transactions on unread, so JSON will do. */
+/**
+ * The stand-in has no binary form of most operations. The test peer forwards transactions without parsing them, so JSON
+ * is enough.
+ */
 const JSON_START = '{"hash"';
 
 export class Input {
@@ -102,7 +105,7 @@ function readTransaction(input: Input): Transaction {
   return { hash: transactionHash(ops, digest), ops, proofs: [{ Ed25519Sig: input.hex(64) }] };
 }
 
-/** Reads a proposal, which has the layout of the canonical blocks of 0.4, or the block of a download. */
+/** Reads a proposal or a downloaded block. A proposal has the layout of the canonical blocks of 0.4. */
 export function decodeBlock(bytes: Buffer, isProposal: boolean): Received {
   const input = new Input(bytes);
   const isCanonical = isProposal || hasForks();

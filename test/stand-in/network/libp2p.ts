@@ -99,7 +99,7 @@ export class Libp2p {
     return [...blocks.flatMap((block) => packed(u32(0), u64(block.length), block)), ...packed(u32(1))];
   }
 
-  /** Like the real node, it repeats its last final block if the download goes beyond that. */
+  /** Like the real node, the stand-in sends its last final block twice if the download continues past that block. */
   private served(missing: Entry[]): Entry[] {
     const { final } = this.node.chain;
     const height = missing[0]?.height ?? 0;

@@ -4,7 +4,7 @@ import { milliseconds } from "../config/common.ts";
 import type { UserConfig } from "../config/user.ts";
 
 const SECONDS_TO_1970 = 2_208_988_800;
-/** Smaller differences come from the reply's travel time, which is long on a busy machine. */
+/** Smaller clock offsets are ignored: they come from the reply's travel time, which is long on a busy machine. */
 const LEAST_OFFSET_MS = 900;
 
 /** Sets the node's clock by its time server. Only asks servers that are given as an IPv4 address. */

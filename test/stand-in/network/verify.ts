@@ -1,4 +1,4 @@
-/** The rules for a block from the test peer, with the real node's words. Stand-ins trust each other's blocks. */
+/** Validates blocks from the test peer, with the real node's error messages. Stand-ins trust each other's blocks. */
 
 import { refusalOf } from "../chain/admission.ts";
 import { hasTrueProof } from "../chain/build.ts";

@@ -89,7 +89,7 @@ export class Storage {
     return chain;
   }
 
-  /** Fills a mempool with what it had at the last orderly stop, and saves it at the next one. */
+  /** Restores the mempool that was saved at the last clean stop, and saves the mempool again at the next clean stop. */
   keep(mempool: Mempool): void {
     const file = join(this.folder, "mempool.json");
     const saved = existsSync(file) && !isChanged("forgets-mempool") ? readFileSync(file, "utf8") : "[]";
@@ -122,8 +122,7 @@ export class Storage {
 }
 
 /**
- * Resets the count of bytes stored in the final block's epoch up to that block, as if the saved ledger lacked that
- * count.
+ * Makes the epoch's count of stored bytes restart from 0 at the final block, as if the saved ledger lacked that count.
  */
 function forgetBytes({ entries, final }: Chain): void {
   const { epoch, epochBytes, height } = final;

@@ -78,7 +78,10 @@ export function executableWith(factor: Factor = 1): ReturnType<typeof withKeys> 
   return { file: Buffer.concat([file, Buffer.alloc(64, 0xff)]), layout };
 }
 
-/** Reads a circuit from a file, as the node does. The witness follows the file's table, and is for `factor` 1. */
+/**
+ * Reads a circuit from a file, as the node does. The witness is ordered by the file's signal table, and assumes that
+ * `factor` is 1.
+ */
 export function circuitIn(file: Buffer, layout: Layout) {
   const table = file.subarray(...layout.table);
   return {

@@ -11,7 +11,10 @@ const ROOT = join(import.meta.dirname, "../../..");
 
 export interface Reader {
   readonly cwd: string;
-  /** Blocks that need anything else are left out, and named in the test's output. */
+  /**
+   * The requirements that this test can meet. Code blocks that need anything else are skipped, and named in the test's
+   * output.
+   */
   readonly has?: readonly Need[];
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -21,7 +24,9 @@ function wordsOf(text: string): string {
   return text.replace(/\d{8}-\d{9}-\w+|[\w.]*\d[\w.]*/g, "#").replace(/\s+/g, " ");
 }
 
-/** Returns true if the output shows the line. A verdict with many passed checks lists only their names, in one line. */
+/**
+ * Returns true if the output shows the line. If many checks passed, the verdict lists only their names, in one line.
+ */
 function isShown(line: string, output: string): boolean {
   const [, check] = /^ {2}\+ ([a-z-]+) /.exec(line) ?? [];
   const isJoined = check !== undefined && new RegExp(`more passed .*\\b${check}\\b`).test(output);

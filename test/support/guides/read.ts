@@ -26,7 +26,9 @@ const NEEDS = {
 };
 export type Need = keyof typeof NEEDS;
 
-/** Commands that other tests already run. Each maps to the file that runs it, and to the text there that does so. */
+/**
+ * Commands that other tests already run. Each maps to the file that runs it, and to the text of the call in that file.
+ */
 export const RUN_ELSEWHERE: ReadonlyMap<string, readonly [file: string, text: string]> = new Map([
   ["scripts/test", [".ci/run", "scripts/test"]],
   [
@@ -38,7 +40,10 @@ export const RUN_ELSEWHERE: ReadonlyMap<string, readonly [file: string, text: st
   ],
 ]);
 
-/** The ways in which a reader ends a command: the words in its comment, the output to wait for, and the signal. */
+/**
+ * The ways in which a reader interrupts a command: the words in the command's comment, the output to wait for, and the
+ * signal.
+ */
 const INTERRUPTIONS = [
   { words: "press Ctrl-C", prompt: "Ctrl-C", signal: "SIGINT" },
   { words: "close the terminal", prompt: "nomos-run follow", signal: "SIGHUP" },

@@ -31,7 +31,7 @@ test("explain describes each check, each rule of the chain and each kind of viol
   );
 });
 
-test("explain describes each event and each misbehaviour, and no name hides a topic", () => {
+test("explain describes each event and each misbehaviour, and no entry has the same name as a topic", () => {
   assert.deepEqual(namesOf("events"), Object.keys(EVENT_SCHEMAS));
   assert.deepEqual(namesOf("misbehaviours"), MISBEHAVIOURS);
   assert.deepEqual(

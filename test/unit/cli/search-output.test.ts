@@ -113,7 +113,7 @@ test("a symptom named in --accept is listed as accepted, and isn't reported as a
   assert.doesNotMatch(lines, /unmatched|also seen/);
 });
 
-test("a comparison says what other words in the log leave untested, even if both builds have those words", () => {
+test("a comparison says what went untested because of unknown log wording, even if both builds use that wording", () => {
   const differences = { "the log line for a loaded chain": "no line has it" };
   const rules = { "future-slot": 0, "slot-of-parent": 1, "final-too-early": 0 };
   const outcome = outcomeWith([]);
@@ -124,7 +124,7 @@ test("a comparison says what other words in the log leave untested, even if both
   }
 });
 
-test("a field that the new build adds to several answers is one difference, and --accept still takes each answer's name", () => {
+test("a field that the new build adds to several responses is one difference, and --accept can still name each response separately", () => {
   const adding = (route: string, what = "adds size"): Entry => ({
     state: "differs",
     name: `fields ${route}`,

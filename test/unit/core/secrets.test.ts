@@ -64,7 +64,7 @@ test("a secret is redacted line by line, across a wrapped line, and when another
   assert.equal(hide(`${PLAIN}-longer ${PLAIN}-l`), "[secret:B_TOKEN] [secret:B_TOKEN:19]");
 });
 
-test("restoring redacted secrets names the variables that are missing, and reads none that isn't a secret", () => {
+test("restoring redacted secrets names the missing variables, and reads only variables that hold secrets", () => {
   const secrets = new Secrets({ HOME: "/home/me", B_TOKEN: PLAIN });
   assert.throws(() => secrets.reveal(["[secret:HOME] [secret:B_TOKEN]", "[secret:A_TOKEN:url]"], "the plan"), {
     code: "NR-PLAN-ENVIRONMENT",

@@ -113,7 +113,7 @@ test("real nodes are refused on a cluster that gives them IPv6 addresses", () =>
   checkAddress({ nodeKind: "reference" }, "fd00::1");
 });
 
-test("the objects that a run couldn't remove from a cluster give one error", () => {
+test("a run reports one error for all the objects that it couldn't remove from a cluster", () => {
   const items = ["a", "b", "c"].map(
     (name) => ({ kind: "kubernetes", id: `Pod ${name}`, name, by: "run", removed: false }) as const,
   );

@@ -8,7 +8,7 @@ import { scratch } from "../../support/program.ts";
 
 const page = readFileSync(new URL("../../../docs/migration.md", import.meta.url), "utf8");
 
-/** The original's builder methods under the names that they have here. */
+/** The Rust framework's builder methods, under their names in nomos-run. */
 const METHODS = {
   scenario:
     "topologyWith topology mapTopology wallets initializeWallet withWalletConfig transactions transactionsWith da daWith enableNodeControl chaos chaosWith expectConsensusLiveness withWorkload withExpectation withRunDuration withMetricsQueryUrl withMetricsOtlpIngestUrl withGrafanaUrl withCapabilities apply build",

@@ -52,7 +52,7 @@ test("the docs command answers common questions in its first three hits", () => 
   assert.deepEqual(unanswered, []);
 });
 
-test("a search for a binary finds how to name the node, and doesn't begin with the nodes of 2025", () => {
+test("a docs search for binary finds how to set the node's path, and doesn't rank the section on the nodes of 2025 first", () => {
   for (const question of ["custom binary", "own binary", "node binary"]) {
     const anchors = searchSections(sections, question, 3).map(({ anchor }) => anchor);
     assert.ok(anchors.includes("say-where-the-node-is"), `${question}: ${anchors.join(", ")}`);
@@ -60,7 +60,7 @@ test("a search for a binary finds how to name the node, and doesn't begin with t
   }
 });
 
-test("a search for a flag or a variable puts its section before those that have only its words", () => {
+test("a docs search for a flag or a variable ranks sections with the exact name above those that only have the same words", () => {
   const page = "# Time limit\nA time limit limits the time.\n## Other\nPass --time-limit, or set TIME_LIMIT.\n";
   for (const name of ["--time-limit", "time-limit", "TIME_LIMIT"])
     assert.equal(searchSections(sectionsOf("docs/a.md", page), name, 1)[0]?.anchor, "other", name);

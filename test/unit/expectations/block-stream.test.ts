@@ -28,7 +28,9 @@ function opened(blocks: readonly string[], tip = "genesis"): Recording {
   return run;
 }
 
-/** Streams each block in its slot, as the node's tip unless the line names another. */
+/**
+ * Records each line of the stream in its block's slot. The block is also the node's tip, unless the line sets `tip`.
+ */
 function streamed(run: Recording, ...lines: readonly (string | Line)[]): Recording {
   for (const one of lines) {
     const { block = "", tip = block, t, ...more } = typeof one === "string" ? ({ block: one } as Line) : one;

@@ -95,7 +95,7 @@ test("a backend distinguishes clean stops, crashes and kills, and reports no out
   assert.equal(await outcomeOf({ code: null, signal: null, why: "the engine is gone" }), undefined);
 });
 
-test("a stop is blamed only for a panic after its request, however much the node logs", async (t) => {
+test("a panic counts as part of a shutdown only if it follows the stop request, however much the node logs", async (t) => {
   const PANIC = "thread 'a' panicked at a.rs:1:2:\nboom\n";
   const chatter = (lines: number) => "2026-01-01T00:00:00Z  INFO chain: größer\n".repeat(lines);
   const panicOfStop = async (before: string, after: string) => {

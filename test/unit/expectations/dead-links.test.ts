@@ -16,7 +16,9 @@ const SLOTS = 1_500;
 type IsDead = (from: string, to: string, slot: number) => boolean;
 const downwards: IsDead = (from, to) => from > to;
 
-/** Records nodes that follow the longest chain. Without gossip, they still download it every 20 slots. */
+/**
+ * Records nodes that follow the longest chain. A node that gets no gossip still downloads that chain every 20 slots.
+ */
 function judged(seed: number, isDead: IsDead, before?: (recording: Recording, slot: number) => void) {
   let state = seed;
   const draw = () => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;

@@ -34,12 +34,12 @@ function record({ has, before = {}, every = 1 }: Story): Recording {
   return recording.closed(LAST * every, LAST);
 }
 
-/** The node has no new block from the first height until the second. */
+/** The node stays at height `from` until the others reach height `to`. */
 const stuck = (from: number, to: number) => (height: number) => (height > from && height < to ? from : height);
 const NEVER = Number.POSITIVE_INFINITY;
 const cut = (from: string, to: string) => ({ conditions: [{ from, to, delayMs: 0, jitterMs: 0, loss: 0.5 }] });
 
-test("the keep-up check fails and names a permanently stalled node, and the setting that would allow it", () => {
+test("the keep-up check fails on a permanently stalled node, and names the node and the setting that would allow the stall", () => {
   const { outcome, summary } = judge(record({ has: stuck(12, NEVER) }));
   assert.equal(outcome, "failed");
   assert.match(summary, /^validator-1 stayed at height 12 while others reached 150: .* until the end, at most 40s/);

@@ -404,7 +404,7 @@ test("the edge service of Blend may end when its node becomes a core node, but f
   assert.equal(edgeEnds("NetworkIsTooSmall(1)", "Network is too small: 1").outcome, "failed");
 });
 
-test("a service that ends in unknown words fails no run if its node became a core node at that time", () => {
+test("a service that ends with an unknown message doesn't fail the run if its node became a core node at that time", () => {
   const providers = [{ provider: "validator-0", created: 0, active: 2, withdrawn: null, nonce: 0 }];
   const outcomeAt = (second: number) => {
     const before = (recording: Recording) => {
@@ -416,7 +416,10 @@ test("a service that ends in unknown words fails no run if its node became a cor
   assert.deepEqual([25, 30, 37].map(outcomeAt), ["failed", "passed", "failed"]);
 });
 
-/** Records looks at Blend every 6 s. The first node has declared, and becomes a core node after 30 s. */
+/**
+ * Records each node's Blend status every 6 s. The first node is a declared provider, and becomes a core node after 30
+ * s.
+ */
 const blendSeen = (lastOwnMs: number, lastMs: number) => (recording: Recording) => {
   const providers = [{ provider: "validator-0", created: 0, active: 2, withdrawn: null, nonce: 0 }];
   for (let t = 22_000; t <= lastMs; t += 6_000) {
@@ -426,7 +429,7 @@ const blendSeen = (lastOwnMs: number, lastMs: number) => (recording: Recording) 
   }
 };
 
-test("a change to a core node excuses the end of only one service", () => {
+test("becoming a core node excuses the end of only one of the node's services", () => {
   const outcomeOf = (...log: string[]) => judge([log], { before: blendSeen(40_000, 40_000) }).outcome;
   const endsWith = (text: string) => line(30, `Error while waiting for Service's task to be completed: ${text}`);
   for (const edge of [endsWith("Local node is a core node"), endsWith("The node has another role")])
@@ -436,7 +439,7 @@ test("a change to a core node excuses the end of only one service", () => {
     );
 });
 
-test("a node's declaration doesn't excuse the end of a service after which its Blend answers no more", () => {
+test("a node's Blend declaration doesn't excuse the end of a service if the node then stops answering Blend requests", () => {
   const outcomeIfRunUntil = (ms: number) => judge([[ended(30)]], { before: blendSeen(28_000, ms) }).outcome;
   assert.deepEqual([28_000, 60_000].map(outcomeIfRunUntil), ["passed", "failed"]);
 });

@@ -95,7 +95,7 @@ test("status 500 counts as the known bug only for the routes and requests that c
   }
 });
 
-test("status 500 for a block that the node has just left is a known bug, whatever the error text", () => {
+test("status 500 for a wallet's balance is a known bug if the node's tip moved during the request, whatever the error text", () => {
   const balance = { route: "GET /wallet/{pk}/balance", status: 500, said: "the wallet has no such state" };
   assert.deepEqual(judge({ ...balance, asTipMoved: true }).found, ["refusals-are-500"]);
   assert.deepEqual(judge(balance).found, ["status-5xx"]);

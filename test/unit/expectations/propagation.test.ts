@@ -17,7 +17,7 @@ interface Story {
   readonly blocks?: number;
   /** Slots from one block of the chain to the next. */
   readonly every?: number;
-  /** validator-2 makes a rival to each block of the chain, this many slots earlier. */
+  /** validator-2 makes a competing block this many slots before each block of the chain. */
   readonly earlier?: number;
   /** The nodes whose logs show their proposals. */
   readonly logs?: readonly string[];

@@ -31,7 +31,7 @@ function judgeIn(plan: typeof PLAN, data: readonly object[]) {
   return [judgement.outcome, ...(judgement.violations ?? []).map(({ kind }) => kind)].join(" ");
 }
 
-test("a node's log shows that it skipped a block rule only if the node logged another invalid block's flaw before checking that block's proof", () => {
+test("a log proves that a node skipped a block rule only if the log also shows that the node checks another rule before the leader's proof", () => {
   const skipped = tried({ outcome: "rule-skipped", isFromLog: true });
   assert.equal(judge(skipped, tried({ case: "false-leader-proof" })), "inconclusive");
   assert.equal(judge(skipped, tried({ case: "slot-of-parent", isFromLog: true })), "failed rule-skipped");
@@ -82,7 +82,7 @@ test("a plan with a test peer is refused without the add-on, in containers, and 
   assert.equal(workload.attach?.({}, PLAN, means)[0]?.code, "NR-ATTACH-WRITES");
 });
 
-test("the test-peer check counts the cases that need the log, so that a search can name those that it never tested", () => {
+test("the test-peer check counts how often it tested each case that needs the log, so that a search can name the untested cases", () => {
   const data = [
     tried({ outcome: "untested", isFromLog: true }),
     tried({ case: "slot-of-parent", outcome: "untested", isFromLog: true }),

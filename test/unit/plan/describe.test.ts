@@ -207,7 +207,7 @@ test("the plan output keeps all its words within the width of a terminal", () =>
   }
 });
 
-test("the plan output names no shortest drive if the settle stage alone is long enough to judge liveness", () => {
+test("the plan output shows no minimum drive duration if the settle stage alone is long enough to judge liveness", () => {
   const sets = [{ path: "consensus.k", value: "60", at: "--set consensus.k=60" }];
   assert.match(describePlan(resolve(chaos, { drawnSeed: "7", sets }, registry), registry), /^ +natural conflict at/m);
 });

@@ -57,7 +57,7 @@ function messagesOf(mistakes: readonly Mistake[]): string[] {
   }
 }
 
-test("a plan with two mistakes is refused once, with the problems that each mistake has alone", () => {
+test("a plan with two mistakes is refused once, with the same problems that each mistake causes on its own", () => {
   assert.deepEqual(messagesOf([]), []);
   const alone = Object.entries(MISTAKES).map(([name, mistake]) => ({ name, mistake, messages: messagesOf([mistake]) }));
   for (const first of alone) {
@@ -69,7 +69,7 @@ test("a plan with two mistakes is refused once, with the problems that each mist
   }
 });
 
-test("a fault's problem doesn't hide that of an expectation", () => {
+test("a problem with a fault doesn't hide a problem with an expectation", () => {
   const limit: Mistake = { call: (s) => s.expect("conservation") };
   const fault = MISTAKES["a kill after the end"] as Mistake;
   assert.equal(messagesOf([limit]).length, 1);

@@ -108,7 +108,7 @@ test("a baseline comparison counts copies of one simulation as one run", () => {
   assert.deepEqual(compareRuns([one, one, one], [one], TEN)[0]?.runs.before, [one.runId]);
 });
 
-test("runs that newly fail are a regression, and a comparison of nothing doesn't pass", () => {
+test("runs that newly fail are a regression, and a comparison with nothing to compare is inconclusive", () => {
   const failed = runs("a", [1_000]).map((run) => ({ ...run, verdict: "failed" as const }));
   assert.equal(outcomeOf(compareRuns(runs("a", [1_000]), failed, TEN)), "failed");
   assert.equal(outcomeOf(compareRuns(failed, failed, TEN)), "passed");

@@ -90,7 +90,7 @@ test("the verdict shortens a long diff to its changed lines, and a long log to i
   );
 });
 
-test("a failed run begins with its failure and its cause, and folds all passes into one line", () => {
+test("a failed run's verdict begins with the failure and its cause, and lists all passed checks in one line", () => {
   const causes = ["pausing validator-1 split the star for 9s, and 3 transactions waited"];
   const failed = judged("slow", { outcome: "failed", summary: "too slow", causes, findings: [`see ${HASH}`] });
   const [, ...lines] = block({ expectations: [...many(40), failed] }).split("\n");

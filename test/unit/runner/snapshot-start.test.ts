@@ -11,7 +11,7 @@ import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 const START_MS = 1_800_000_000_000;
 const SLOT = 20;
 
-/** Returns the start of a run that begins so many epochs after a snapshot of two nodes. */
+/** Returns the start of a run that begins `epochs` epochs after a snapshot of two nodes. */
 function startOf(
   nodeKind: string,
   epochs: number,

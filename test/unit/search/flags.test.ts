@@ -6,7 +6,7 @@ import { flagsFor } from "../../../lib/cli/search/setting.ts";
 import { scenario } from "../../../lib/index.ts";
 import { plannerOf } from "./support.ts";
 
-test("a shrunk scenario runs with the folders and programs of its run, unless a flag names others", () => {
+test("a shrunk scenario uses the folders and programs of the original run, unless a flag names others", () => {
   const written = scenario("real")
     .topologyWith((t) => t.validators(3))
     .build();

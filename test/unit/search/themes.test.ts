@@ -124,7 +124,7 @@ test("in a search trial, a node joins or is wiped only once the chain has many l
   assert.ok(Number(arrival?.atMs) >= 20 * calm.forecast.blockIntervalMs);
 });
 
-test("a search simulates embedded nodes only if it runs no other executable, and its refusals name no line of ours", () => {
+test("a search simulates embedded nodes only if it runs no other executable, and its refusals point to no source line of nomos-run", () => {
   const kindOfFile = () => "reference";
   const own = { drawnSeed: "1", nodeBinary: "/bin/nomos-run", nodeBinaryKind: kindOfFile(), kindOfFile };
   const networks = [

@@ -7,7 +7,7 @@ const GIB = 2 ** 30;
 const NETWORK: Demand = { cpus: 0.25, bytes: GIB / 2, isRealTime: true };
 const SIMULATION: Demand = { cpus: 0.75, bytes: GIB / 2, isRealTime: false };
 
-/** Returns how many of twenty endless runs begin within a time on two CPUs. */
+/** Returns how many of twenty endless runs start within `ms` on a machine with two CPUs. */
 async function admitted(
   demand: Demand,
   machine: { busy?(runs: number): number; free?(runs: number): number },

@@ -98,7 +98,10 @@ export class Board {
     }
   }
 
-  /** Returns the worst exit code of all files, over all rounds. Undefined if none failed, but one still has to run. */
+  /**
+   * Returns the worst exit code of all files, over all rounds. Returns undefined if no file has failed but some file
+   * still has to run.
+   */
   exitCode(): number | undefined {
     const codes = this.files.flatMap((file) => this.#codeOf(file) ?? []);
     const worst = WORST_FIRST.find((code) => codes.includes(code)) ?? codes[0];

@@ -209,7 +209,8 @@ async function receiveSearch(job: RunningJob, folder: string, isJson: boolean, c
     async line(text, signal) {
       context.errors.write(`${printableOutput(text)}\n`);
       if (systemClock.now() - harvestedAt < HARVEST_MS) return;
-      // These copies matter only if the runner's pod is lost. The last fetch reports what goes wrong.
+      // Ignore errors, because the final fetch reports them. These early copies matter only if the runner's pod is
+      // lost.
       await fetchFindings(harvest, signal).catch(() => undefined);
       harvestedAt = systemClock.now();
     },

@@ -60,8 +60,8 @@ export function jobFolder({ loaded, ...given }: Places, context: CliContext) {
     ...(loaded ? neededFiles({ path: loaded.path, files: loaded.files, cacheFolder: cache }) : []),
     ...(bundle ? readdirSync(bundle, { recursive: true, encoding: "utf8" }).map((path) => join(bundle, path)) : []),
   ].filter(isFile);
-  // Send empty files for the names that exist locally, so that the Job doesn't reuse them. Of the runs, only simulated
-  // ones can get the same id.
+  // Send empty files for the names that exist locally, so that the Job doesn't reuse those names. Only simulated runs
+  // need this, because other run ids are unique.
   const taken = [
     ...namesIn(join(out, "runs")).flatMap((name) => (name.startsWith("sim") ? join(out, "runs", name) : [])),
     ...namesIn(out).flatMap((name) => (ERROR_FILE.test(name) ? join(out, name) : [])),

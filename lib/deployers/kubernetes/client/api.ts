@@ -62,8 +62,8 @@ export class KubeApi {
    */
   readonly #streamPool = new Http2Pool();
   /**
-   * Duplex requests use separate connections from the log streams. TCP sends no keep-alive probes while data is
-   * unacknowledged, so they would keep a stream from noticing a dead connection.
+   * Duplex requests don't share connections with the log streams. TCP sends no keep-alive probes while data is
+   * unacknowledged, so these requests would keep a stream from noticing a dead connection.
    */
   readonly #duplexPool = new Http2Pool();
   #login: { readonly options: Promise<RequestOptions>; expiresAt: number } | null = null;

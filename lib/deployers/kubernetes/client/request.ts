@@ -8,8 +8,9 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array | undefined;
   /**
-   * True if the API server may still be reading the body when its response begins, as its proxy to a pod does. On a
-   * reusable HTTP/1.1 connection it would close the body at that point, and its proxy would cut off the response.
+   * True if the API server may start its response before it has read the whole request body, as when it proxies to a
+   * pod. On a reusable HTTP/1.1 connection, the server would then close the request body, and the proxy would cut off
+   * the response.
    */
   readonly duplex?: boolean;
   /** Called when the server completes the TLS handshake of a new HTTP/1.1 connection. */

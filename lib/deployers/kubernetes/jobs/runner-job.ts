@@ -81,8 +81,8 @@ export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<
 async function tieLeaseToJob({ api, place, leaseName }: Tenancy): Promise<void> {
   const jobs = await listMetadata(api, "Job", place.namespace, runnerSelector(place));
   const metadata = { ownerReferences: jobs.map((job) => ownerReference("Job", job)) };
-  // Tolerate a 403, because some clusters forbid changing an object's owners. The Job's pod then still removes an
-  // abandoned run.
+  // Tolerate a 403, because some clusters forbid changing an object's owners. Even without this owner, the Job's pod
+  // removes an abandoned run.
   await api.callUnless(
     [403],
     "tie the run to its Job",

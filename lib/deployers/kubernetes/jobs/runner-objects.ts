@@ -29,7 +29,8 @@ function hostTemplate(release: Release, pod: PodShape, argument: string, resourc
     ...main,
     command: [PROGRAM_PATH, "host-job", argument],
     resources,
-    // An emptyDir is world-writable, so the runner wouldn't trust code that it unpacks there.
+    // Don't mount the `tmp` volume: an emptyDir is world-writable, so the runner wouldn't trust code that it unpacks
+    // there.
     volumeMounts: main.volumeMounts?.filter((mount) => mount.name !== "tmp"),
     securityContext: { ...(main.securityContext as object), readOnlyRootFilesystem: false },
   };

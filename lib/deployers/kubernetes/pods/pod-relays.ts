@@ -10,7 +10,7 @@ import type { SupervisedPod } from "./supervised-pod.ts";
 
 /** A node behind a relay listens only on this address, so no packet can bypass the relay. */
 const INSIDE = "127.0.0.1";
-/** Relays reach each other at this UDP port of the Services. Nodes use its number only for TCP. */
+/** Relays reach each other at this UDP port of the Services. Nodes use the same port number only for TCP. */
 const TUNNEL_PORT = POD_PORTS.apiPort;
 const TIME_PORT = 18_084;
 /** The relay's port for a node's first neighbour. The other neighbours get the following ports. */

@@ -55,7 +55,7 @@ export async function storedLogin(host: string, env: Variables): Promise<Registr
 /** Errors never quote the helper's output, which may hold a password. */
 async function askHelper(program: string, key: string, env: Variables): Promise<RegistryLogin | null> {
   const asked = promisify(execFile)(program, ["get"], { env, timeout: HELPER_MS, killSignal: "SIGKILL" });
-  asked.child.stdin?.on("error", () => undefined).end(key); // Its exit code reports the failure.
+  asked.child.stdin?.on("error", () => undefined).end(key); // The helper's exit code reports the failure.
   try {
     const { Username, Secret } = v.parse(HelperSchema, JSON.parse((await asked).stdout));
     return Secret === "" ? null : { username: Username, password: Secret };

@@ -89,7 +89,10 @@ async function attend(program: SupervisedProgram, terms: JobTerms, terminate: Ab
   await pause(systemClock, terms.keepMs, terminate);
 }
 
-/** The Leases own all other objects of the run, but nothing in a namespace can own the namespace. */
+/**
+ * Deletes the run's namespace if the run created it, because a Lease can't own a namespace. Otherwise deletes the run's
+ * Leases, which own all its other objects.
+ */
 async function removeRun({ runId, namespace, ownsNamespace }: JobTerms, env: SupervisorContext["env"]): Promise<void> {
   const api = await (await import("../client/api.ts")).KubeApi.connect(env, systemClock);
   if (ownsNamespace) await deleteObject(api, "Namespace", namespace, namespace);

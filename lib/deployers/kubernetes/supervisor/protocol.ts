@@ -82,7 +82,7 @@ export interface WatchedRequest {
 
 /** The latest result of a request that the supervisor polls. */
 export interface WatchedAnswer {
-  /** Identifies the request, and the start of the program that answered it. */
+  /** Identifies the request, and which start of the program answered it. */
   readonly id: string;
   /** A sequence number, which is higher for a later result. */
   readonly serial: number;

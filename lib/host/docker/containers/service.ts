@@ -50,7 +50,10 @@ export interface Service {
   /** Absolute paths of folders that everyone can write to. */
   readonly folders: readonly string[];
   readonly place: ServicePlace;
-  /** If set, the server is removed with this run, whose network can't be removed while the server is attached. */
+  /**
+   * If set, the server is removed together with this run, because the run's network can't be removed while the server
+   * is attached.
+   */
   readonly runId?: string;
   /** A URL that returns a status below 300 once the server is ready. */
   readonly readyUrl: string;

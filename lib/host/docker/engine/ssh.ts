@@ -138,7 +138,7 @@ async function openTunnel(url: string, ended: () => void): Promise<string> {
     ended();
     throw sshFailure(code ?? null, stderr());
   });
-  failed.catch(() => undefined); // Reported by the races below, or later by the connections that break.
+  failed.catch(() => undefined); // Ignore the error here. The races below report it, or later the connections that break.
   try {
     const there = await Promise.race([remoteSocket(url, child.stdout), failed]);
     const forward = ["-S", control, "-O", "forward", "-L", `${socket}:${there}`, "engine"];
@@ -173,7 +173,10 @@ async function ping(socket: string): Promise<void> {
   await once(request, "response");
 }
 
-/** After this time ssh is assumed to have logged in even without output, since the response may just be slow. */
+/**
+ * Assume that ssh has logged in after this time, even if there is no output yet. The engine's response may just be
+ * slow.
+ */
 const LOGIN_MS = 5_000;
 
 /**

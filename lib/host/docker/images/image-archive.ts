@@ -67,8 +67,8 @@ async function load(engine: Engine, path: string, image: ArchivedImage, name: st
 }
 
 /**
- * Yields one image in a layout that every engine can read. Engines before version 25 need a `manifest.json`. From an
- * archive for several architectures, they would keep only the last image.
+ * Yields one image in a layout that every engine can read. Engines before version 25 need a `manifest.json`, and keep
+ * only the last image of an archive for several architectures.
  */
 async function* dockerLayout(path: string, image: ArchivedImage, name: string): AsyncGenerator<TarEntry> {
   yield* filesOf(path, new Set([image.config, ...image.layers]));

@@ -34,7 +34,7 @@ export async function buildImage(engine: Engine, options: BuildOptions): Promise
   });
 }
 
-/** The file of a build context that holds the image's files. */
+/** The name of the archive in a build context that contains the image's files. */
 export const ROOT_ARCHIVE = "root.tar";
 
 /** Returns the name of the image that `buildImage` would make, and a build context for the same image. */

@@ -71,7 +71,7 @@ async function keep(engine: Engine, { id, logged }: KeptLog, log: NodeLog, over:
     await take(over).catch(() => undefined); // The engine may be restarting; the next round tries again.
     await pause(systemClock, POLL_MS, over);
   }
-  if (!log.errored && (await isThere(engine, id))) await take().catch(() => undefined); // It may have just been removed.
+  if (!log.errored && (await isThere(engine, id))) await take().catch(() => undefined); // The container may have just been removed.
   log.end();
   await finished(log);
 }

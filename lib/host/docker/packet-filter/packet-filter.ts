@@ -34,7 +34,7 @@ export class Filters {
   readonly #options: FiltersOptions;
   /** The faults applied to each container; null if unknown because the last attempt failed. */
   readonly #applied = new Map<string, Applied | null>();
-  /** The starts of containers whose filter rules are already listed in the run's inventory of resources. */
+  /** The container starts whose filter rules the run's inventory of resources already lists. */
   readonly #recorded = new Set<string>();
   /** The last change to each container; changes run one at a time. */
   readonly #turns = new Map<string, Promise<boolean>>();

@@ -99,7 +99,7 @@ function addressOf(hex: string): string {
  * order.
  */
 const UNLIMITED_KBIT = 10_000_000;
-/** Size of a full packet in the networks of runs, as counted by the kernel. */
+/** Size of a full packet in a run's network, as the kernel counts it. */
 const FRAME_BYTES = 1_514;
 /** A rate-limited link queues this many ms of traffic, and at least the initial TCP window of ten packets. */
 const QUEUE_MS = 200;

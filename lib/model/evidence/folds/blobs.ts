@@ -22,7 +22,7 @@ export interface BlobLife extends Start {
   readonly dispersed: EventOf<"blob.dispersed"> | null;
   /** The time of the first dispersal, which is earlier than `dispersed` if the blob was sent again. */
   readonly firstDispersedAt: number | null;
-  /** The blocks outside the canonical chain that contain an attempt. */
+  /** The blocks outside the canonical chain that contain one of the attempts to send this blob. */
   readonly orphanedIn: readonly HeaderId[];
   /** Why the workload gave up sending; null if it did not. */
   readonly failed: string | null;
@@ -41,7 +41,8 @@ export function foldBlobs(
   const channels = new Map<ChannelId, Draft<ChannelLife>>();
   const blobs = new Map<string, Draft<BlobLife>>();
   const reads = new Map<BlobId, EventOf<"blob.read">>();
-  // Each attempt on real nodes has other bytes, and any of them may be the one that reaches the chain.
+  // Keep the message ids of all attempts. On real nodes each attempt has different bytes, and any attempt may be the
+  // one that reaches the chain.
   const inscriptions = new Map<ChannelId, MessageId[]>();
   const dispersals = new Map<BlobLife, EventOf<"blob.dispersed">[]>();
   const channelOf = ({ channel }: { channel: ChannelId }) =>

@@ -9,7 +9,10 @@ export type SeenEvent = EventOf<"block.seen">;
 export interface ChainEvidence {
   /** Every block that any node reported, on any branch. */
   readonly blocks: ReadonlyMap<HeaderId, SeenEvent>;
-  /** The canonical chain at the end, lowest block first. It starts above the highest block that was never seen. */
+  /**
+   * The canonical chain at the end, lowest block first. If the run never saw some of its blocks, the list starts above
+   * the highest of those.
+   */
   readonly canonical: readonly SeenEvent[];
   isCanonical(id: HeaderId): boolean;
 }

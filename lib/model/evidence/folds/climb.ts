@@ -52,7 +52,7 @@ export interface Behind {
   readonly lagMs: number;
 }
 
-/** Yields the lag of each node at each height of the window, whatever its cause was. */
+/** Yields each node's lag at each height in the window, regardless of what caused the lag. */
 export function* foldBehind(
   events: readonly RunEvent[],
   nodes: readonly PlannedNode[],

@@ -94,7 +94,7 @@ interface Aftermath {
   readonly least: number;
   sharedAt: number | null;
   tiedMs: number;
-  /** True while every node that is off the highest branch is as high as that branch. */
+  /** True while all nodes on other branches are at the same height as the highest branch. */
   isTied: boolean;
   apart: readonly Apart[];
 }

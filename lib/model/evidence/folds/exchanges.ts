@@ -34,8 +34,9 @@ export interface Exchange {
    */
   readonly streaks: readonly (readonly Missed[])[];
   /**
-   * The maker's blocks with transactions that reached another node of the maker, split by whether a node of `taker` had
-   * them about as soon. A node that can't read a proposal still downloads the block later, so the chains may agree.
+   * Covers the maker's blocks that have transactions and that reached another node running `maker`. A block is timely
+   * if a node running `taker` had it about as soon, and late otherwise. Comparing chains wouldn't show this, because a
+   * node that can't read a proposal still downloads the block later.
    */
   readonly gossip: { readonly timely: number; readonly late: readonly Missed[] };
 }
@@ -57,7 +58,8 @@ export function foldExchanges(
   // before it stops.
   const listensUntil = ({ to }: ProgramStart) => Math.min(to, window.closedAt) - NOTICE_MS - 2 * window.slotMs;
   const shown = firstShown(evidence.events, blocks, window.closedSeq);
-  // Faults and late starts can disturb gossip for long, and other checks judge that.
+  // Judge gossip only before the first fault, and only on nodes that ran from the start. Faults and late starts can
+  // disturb gossip for a long time, and other checks judge that.
   const calmUntil = evidence.events.find(({ type }) => type === "fault.started")?.t ?? Infinity;
   const firstStarts = starts.filter(({ from }) => from <= window.openedAt);
   const linkedWith = reachOf(evidence, window, 0);
@@ -78,7 +80,8 @@ export function foldExchanges(
       const [dueAt, nodes] = [arrival(listeners(maker)) + TIMELY_MS, listeners(taker)];
       if (nodes.length === 0 || dueAt >= Math.min(calmUntil, window.closedAt)) return [];
       const isLate = arrival(nodes) > dueAt;
-      // A child makes a node download its parent, so such an arrival doesn't show that gossip works.
+      // Skip the block if one of its children was already known. A node downloads a missing parent, so the block's
+      // arrival doesn't show that gossip works.
       if (!isLate && childrenOf.get(block.block)?.some((child) => child.t <= arrival(nodes))) return [];
       return { block, leader: by.node, nodes, isLate };
     });

@@ -8,7 +8,8 @@ import { shared } from "./shared.ts";
 /** Blocks that were seen to become final. */
 export interface FinalityEvidence {
   /**
-   * One chain per node. A node that reverts final blocks gets another chain, so that it conflicts with itself.
+   * One chain per node. If a node reverts final blocks, a second chain is recorded for it, so that the reversal shows
+   * up as a conflict between the two.
    */
   readonly chains: readonly FinalChain[];
   /** Returns when a height was first at or below some node's LIB, in ms; undefined when it never was. */
@@ -76,8 +77,8 @@ function enter(chain: Map<number, HeaderId>, blocks: ReadonlyMap<HeaderId, SeenE
 interface FinalChain {
   readonly node: string;
   /**
-   * The number of times that a node had been restored from a snapshot before this chain was recorded; absent for none.
-   * A restore may roll the network back behind its final blocks.
+   * The number of restores from a snapshot, on any node, before this chain was recorded; absent if there were none. A
+   * restore may roll back the network's final blocks.
    */
   readonly era?: number;
   readonly blocks: ReadonlyMap<number, HeaderId>;

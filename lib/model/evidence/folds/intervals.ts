@@ -181,8 +181,8 @@ class IntervalReader {
   }
 
   /**
-   * A fault without an effect needs no recovery. It is harmless once it is both ineffective and undone, in either
-   * order.
+   * A fault that had no effect needs no recovery. It counts as harmless once it has been both reported as ineffective
+   * and undone, in either order.
    */
   #noteHarmless({ fault, t }: EventOf<"fault.ineffective" | "fault.ended">, faults: Set<string>): void {
     faults.add(fault);

@@ -20,8 +20,8 @@ import { slotAt, slotStart, type Window } from "./window.ts";
 export interface LeadingGap {
   readonly node: string;
   /**
-   * The first and last slot of the gap. Only slots count that other nodes won while this node should have taken part in
-   * the lottery.
+   * The first and last slot of the gap. A slot counts only if other nodes won it while this node should have taken part
+   * in the lottery.
    */
   readonly fromSlot: number;
   readonly toSlot: number;
@@ -64,14 +64,10 @@ export interface Leading {
   readonly bootstrapping: ReadonlyMap<string, number>;
 }
 
-/**
- * A node is suspect if it goes without making a block for so long that a healthy node would do so with less than this
- * probability.
- */
+/** A node is suspect if a healthy node would go that long without making a block with less than this probability. */
 const UNUSUAL = 0.01;
 /**
- * A node counts as broken if it goes without making a block for so long that a healthy node would do so with less than
- * this probability.
+ * A node counts as broken if a healthy node would go that long without making a block with less than this probability.
  */
 export const PROVEN = 1e-6;
 /** A node that is more blocks than this behind a new block is catching up or stalled. Other checks judge that. */
@@ -189,7 +185,8 @@ function sharesOf({ events, plan, occupancy }: Omit<Evidence, "judgementOf">): R
   const missesTies = (name: string) => events.some(({ type }) => type === "build.found") && logsNoBlock(events, name);
   const shareOf = ({ name, stake }: (typeof nodes)[number]) => {
     if (!missesTies(name)) return getOrMake(known, stake, () => won([stake]) / byAny || 0);
-    // The run may never see the block of a real node that has lost a tie, so only the slots that it wins alone count.
+    // Count only the slots in which this node is the sole winner. If a real node's block loses a tie, the run may never
+    // see that block.
     const others = nodes.flatMap((other) => (other.name === name ? [] : other.stake));
     return 1 - won(others) / byAny || 0;
   };

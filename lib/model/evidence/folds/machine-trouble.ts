@@ -67,7 +67,7 @@ function absences(events: readonly EventOf<"backend.away">[]): string[] {
       ? "the cluster's API server"
       : `the pods on ${machinesText(own.flatMap(({ machines = [] }) => machines))}`;
     let [total, from] = [0, Number.POSITIVE_INFINITY];
-    // The periods may overlap, and each moment counts once.
+    // The periods may overlap, so don't count the overlapping time twice.
     for (const { t, ms } of own.toReversed()) {
       total += Math.max(0, Math.min(t, from) - (t - ms));
       from = Math.min(from, t - ms);

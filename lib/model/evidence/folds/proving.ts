@@ -8,7 +8,7 @@ import { counted, duration } from "../text.ts";
 
 /** A proof that is quicker than this, in ms, delays nothing. */
 export const COSTLY_PROOF_MS = 100;
-/** Proofs may take this share of a node's time, and of the machine's cores. */
+/** The largest acceptable share of a node's time, and of the machine's cores, that goes to making proofs. */
 export const MOST_PROVING = 0.5;
 /**
  * The load is lowered so that proofs take {@link MOST_PROVING} on average, so only a clear excess counts as overload.
@@ -63,7 +63,7 @@ export interface ProverTrouble {
   readonly spans: readonly Span[];
 }
 
-/** Describes how proofs have slowed the network; null if they had time enough. */
+/** Describes how slow proofs have held up the network; null if the nodes had enough time for their proofs. */
 export function foldProverTrouble(events: readonly RunEvent[]): ProverTrouble | null {
   const timed = costlyProof(events);
   const chain = events.find((event) => event.type === "chain.scheduled");

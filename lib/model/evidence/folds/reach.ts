@@ -53,11 +53,14 @@ export interface StakeAlive {
    * without a fault. Otherwise fewer blocks would be expected of a broken network.
    */
   stakes(slot: number): readonly number[];
-  /** Returns whether the node could extend the chain in this slot. A silent node never could. */
+  /** Returns whether the node could extend the chain in this slot. Always false while the node is unresponsive. */
   counts(slot: number, node: string): boolean;
   /** Returns the number of slots in the window in which the node couldn't extend the chain. */
   slotsWithout(node: string): number;
-  /** Returns true if no link was impaired between two times, and the node counts in every slot that they touch. */
+  /**
+   * Returns true if no link was impaired between `from` and `to`, and the node could extend the chain in every slot of
+   * that period.
+   */
   isUndisturbed(node: string, from: number, to: number): boolean;
   /**
    * Like `isUndisturbed`, but also requires the node to have been undisturbed for a grace period before the span. A
@@ -67,7 +70,10 @@ export interface StakeAlive {
   wasLinked(node: string, span: Span, graceMs: number, earliest?: number): boolean;
 }
 
-/** The network's state is assumed constant from this long after the last event, and until this long before the first. */
+/**
+ * The network's state is assumed not to change more than this long before the first event, or more than this long after
+ * the last.
+ */
 const STEADY_MS = 60_000;
 
 /**

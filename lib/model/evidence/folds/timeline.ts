@@ -204,7 +204,8 @@ export function isUnplannedSilence({ cause, from, to }: Absence, all: readonly A
 
 /** Returns the periods in which the runner couldn't reach the pods. Nodes only appear unresponsive during these. */
 export function blindTimes(events: readonly RunEvent[]): readonly Span[] {
-  // Start early: a node's silence is backdated, and its requests may fail before the outage is noticed.
+  // Start each period early, because the start of a node's silence is backdated, and requests to the node may fail
+  // before the outage is noticed.
   const outages = withCause(foldIntervals(events), "backend");
   return joined(outages.map(({ from, to }) => ({ from: from - 2 * NOTICE_MS, to: to + GRACES.apiServer.ms })));
 }

@@ -12,7 +12,7 @@ import { LEAST_TIE_MS, type Limits, TIE_MEDIANS } from "./lost-blocks.ts";
 
 /** A link can fail late in a run, so the test also looks at only the last half and the last quarter of its samples. */
 const LAST_SHARES = [1, 1 / 2, 1 / 4];
-/** A link is suspect if a healthy link would miss as many blocks with at most this probability. */
+/** A link is suspect if a healthy link would miss that many blocks with no more than this probability. */
 const SUSPECT_CHANCE = 0.01;
 
 /**
@@ -37,7 +37,7 @@ export interface DeadLink {
 /**
  * Finds the directions of links that deliver no blocks. Counting each leader's orphaned blocks wouldn't reveal them,
  * because the receivers download the missing blocks later. `suspects` are the senders of links that missed many blocks,
- * but too few to be sure.
+ * but not enough to prove that the link is dead.
  */
 export function judgeLinks(
   { events, plan }: Evidence,

@@ -31,8 +31,8 @@ export class Excuses {
   }
 
   /**
-   * Describes the machine's problems during the judged window, or else those of the whole run. Nodes can be late after
-   * the window too, such as when they are told to stop.
+   * Describes the machine's problems during the judged window. If the window had none, it describes those of the whole
+   * run, because nodes can be late after the window too, such as when they are told to stop.
    */
   get #sentences(): readonly string[] {
     if (this.#trouble) return this.#trouble;
@@ -100,7 +100,8 @@ function troubledTimes(events: readonly RunEvent[]): readonly Span[] {
     ...(isUndated ? [{ from: -Infinity, to: Infinity }] : []),
     ...(foldProverTrouble(events)?.spans ?? []),
   ]);
-  // If a stalled or overloaded machine has made nodes finalise different blocks, they never converge again.
+  // If a stalled or overloaded machine made nodes finalise different blocks, it explains all later problems too,
+  // because those nodes never converge again.
   const conflict = foldFinalConflict(events);
   if (!conflict || !covers(spans, conflict)) return spans;
   return joined([...spans, { from: conflict.from, to: Infinity }]);

@@ -61,7 +61,7 @@ function errorOfOne(search: LimitSearch): number {
   return (1 - search.confidence) / mostProbes(search);
 }
 
-/** Returns the sample size at which a rate still counts as sustained if one transaction is late. */
+/** Returns the smallest sample size at which a rate counts as sustained even if one transaction is late. */
 export function samplesNeeded(search: LimitSearch): number {
   const share = search.percentile / 100;
   const error = errorOfOne(search);
@@ -121,8 +121,8 @@ export function nextRate(search: LimitSearch, probed: readonly Probed[]): number
 }
 
 /**
- * Picks one transaction from each slot, depending on the slot's number. Transactions of the same slot wait for the same
- * block, so more of them would add little information.
+ * Picks one transaction from each slot. The slot's number decides which one. Transactions of the same slot wait for the
+ * same block, so more of them would add little information.
  */
 export function oneOfEachSlot<T extends { readonly intended: number }>(starts: readonly T[], chain: SlotClock): T[] {
   const slotOf = ({ intended }: T) => slotAt(chain, intended);

@@ -25,8 +25,8 @@ const SUSPECT_LOSSES = 2;
 const SUSPECT_TIES = 15;
 
 /**
- * A restarted node fails on its most recent blocks alone, regardless of its earlier ones, if this many in a row were
- * orphaned.
+ * A restarted node fails the check if this many of its latest blocks in a row were orphaned, however well its earlier
+ * blocks did.
  */
 const RESTARTED_STREAK = 20;
 
@@ -64,8 +64,8 @@ export interface Limits {
 
 /**
  * Finds the nodes that lost too many blocks without an explanation, the worst first. It tests the whole window, and the
- * time since each node's last block in the chain. `suspects` are running nodes whose last blocks were lost, but too few
- * to be sure.
+ * time since each node's last block in the chain. `suspects` are running nodes that lost their latest blocks, but not
+ * enough of them to prove a bug.
  */
 export function judgeLostBlocks(
   { events, plan }: Evidence,
@@ -169,7 +169,10 @@ function lastSlotIn(node: string, canonical: readonly SeenEvent[], made: Readonl
   return canonical.findLast((block, i) => i <= top && leaders(block).includes(node))?.slot ?? -1;
 }
 
-/** Returns how far apart two blocks can be and still tie, at the pace at which blocks spread among the other nodes. */
+/**
+ * Returns the longest time between two blocks that still counts as a tie, in ms. It is based on how fast blocks spread
+ * among the nodes other than `suspect`.
+ */
 function tieMs(suspect: string, arrivals: readonly Arrival[], window: Window): number {
   const others = arrivals.filter(({ from, node }) => node !== suspect && !from.includes(suspect));
   const ways = others.map(({ t, block }) => t - slotStart(window, block.slot));

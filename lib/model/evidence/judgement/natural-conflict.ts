@@ -41,9 +41,9 @@ export function naturalConflict(network: HealthyNetwork, k: number): number {
 }
 
 /**
- * Returns an upper bound for the probability of a conflict if, for `network.slots`, every block reaches some node
- * `late` slots after its own. Nodes are sure to share a tip only after a block that is followed by so many empty slots.
- * With first-seen ties, that block must also be the only one of its slot.
+ * Returns an upper bound for the probability of a conflict within `network.slots` slots, if every block reaches some
+ * node `late` slots late. Nodes are sure to share a tip only after a block that is followed by `late` empty slots. If
+ * ties go to the block seen first, that block must also be the only one in its slot.
  */
 export function lateConflict(network: HealthyNetwork, k: number, late: number): number {
   const { nodes, occupancy, tieBreak, slots } = network;
@@ -86,8 +86,8 @@ function unmergedByDepth(network: HealthyNetwork, most: number): number[] {
   if (tieBreak === "smaller-id") return Array.from({ length: most + 1 }, (_, j) => lateSlots ** j);
   const each = 1 - (1 - occupancy) ** (1 / nodes);
   if (!network.twinSlots) return unmergedBranches(nodes, each, most);
-  // Nodes that share a stake each extend their own branch. So branches surely merge only in a slot whose single winner
-  // is another node.
+  // Nodes that share a stake each extend their own branch. So the branches are only certain to merge in a slot whose
+  // sole winner is a node with a stake of its own.
   const others = 1 - (1 - occupancy) / (1 - network.twinSlots);
   const alone = (1 - occupancy) * -Math.log1p(-Math.max(0, others));
   return Array.from({ length: most + 1 }, (_, j) => (1 - alone / occupancy) ** j);

@@ -28,8 +28,9 @@ export function keepsApart({ loss, delayMs, jitterMs }: Omit<LinkCondition, "ban
 }
 
 /**
- * Names the outages under which both conflicting branches grew until they were final, such as `your partition`.
- * Returns null if the branches also grew while their nodes could reach each other, or if one became final too early.
+ * Names the outages, such as `your partition`, during which both conflicting branches grew until they were final.
+ * Returns null if the branches also grew while their nodes could reach each other. Also returns null if a branch became
+ * final before it was k blocks deep.
  */
 export function ownSplit(
   { events, plan }: Pick<Evidence, "events" | "plan">,

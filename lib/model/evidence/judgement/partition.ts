@@ -55,7 +55,7 @@ export function unheardFork(
     if (mine + left <= k) return 0;
     const after = (next: number) =>
       others * from(left - 1, next, theirs + 1) + (1 - others) * from(left - 1, next, theirs);
-    // A string as the key would make the plans of a search several times as slow.
+    // Use a number as the key. With a string, planning the runs of a search would be several times slower.
     const key = (left * (k + 1) + mine) * (k + 1) + theirs;
     return getOrMake(known, key, () => own * after(mine + 1) + (1 - own) * after(mine));
   };

@@ -13,7 +13,10 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** Schedules the callback `ms` from now. An earlier pending timer is kept, and re-armed when it fires. */
+  /**
+   * Schedules the callback `ms` from now. If the pending timer is due sooner, it is kept, and re-armed for the
+   * remaining time when it fires.
+   */
   set(ms: number): void {
     this.#due = this.#clock.now() + ms;
     if (this.#armed && this.#armed.at <= this.#due) return;

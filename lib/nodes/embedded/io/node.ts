@@ -41,7 +41,8 @@ export async function serveNode(
 
   let imposedOffsetMs = config.imposed?.clockOffsetMs ?? 0;
   let latest = Number.NEGATIVE_INFINITY;
-  // The state machine's time must never go backwards, so it freezes if the wall clock or the offset does.
+  // The state machine's time must never go backwards. If the wall clock is set back or the offset decreases, the time
+  // stands still until they catch up.
   const now = () => {
     latest = Math.max(latest, wallNow() + config.clockOffsetMs + imposedOffsetMs);
     return latest;

@@ -183,7 +183,10 @@ export class Importer {
     return false;
   }
 
-  /** Refuses a block that is invalid whatever its proofs, so that it and its descendants are never checked again. */
+  /**
+   * Refuses a block that would be invalid even with valid proofs. The block and its descendants are never checked
+   * again.
+   */
   #refusePermanently(offered: Arrival, reason: string): true {
     this.#ruledOut.set(offered.block.id, true);
     this.#refuse(offered, reason);

@@ -3,7 +3,10 @@ import type { BlockTree, TreeNode } from "./block-tree.ts";
 import type { NodeContext } from "./context.ts";
 import type { Message } from "./types.ts";
 
-/** A reply has at most this many blocks, and ends with the block that reaches this many transactions. */
+/**
+ * The limits of a reply: the number of blocks, and the number of transactions. The block that reaches the transaction
+ * limit is the last one sent.
+ */
 const BATCH_BLOCKS = 64;
 const BATCH_TXS = 4_096;
 /**

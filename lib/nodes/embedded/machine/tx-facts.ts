@@ -17,7 +17,10 @@ export interface TxFacts {
   readonly hash: TxHash;
   /** Length of the encoded transaction. */
   readonly bytes: number;
-  /** The key that must own the inputs. Empty without inputs, where any key's proof is valid. */
+  /**
+   * The key that must own the inputs. Empty if the transaction has no inputs, in which case a proof by any key is
+   * valid.
+   */
   readonly owner: Hex32 | "";
   /** The notes and channel positions that the transaction uses. Earlier transactions must have created them. */
   readonly takes: readonly Place[];

@@ -45,7 +45,7 @@ export function snapshotOf(snapshot: Snapshot | null, misbehave?: Misbehaviour):
 /** The number of slots after a restart in which a node reports an earlier final block. */
 const FORGETFUL_SLOTS = 3;
 
-/** A node that takes back its last final blocks for a moment after a restart. */
+/** A node that briefly reports the genesis as its last final block after a restart. */
 export class ForgetsFinalBlock extends Disguise<MisbehaviourOf<"forget-final-block">> {
   #untilSlot = 0;
 
@@ -61,7 +61,7 @@ export class ForgetsFinalBlock extends Disguise<MisbehaviourOf<"forget-final-blo
   }
 }
 
-/** A node that reports the chain of two blocks ago in every tenth slot. */
+/** A node that, in every tenth slot, reports its chain without the last two blocks. */
 export class StepsBack extends Disguise<MisbehaviourOf<"step-back">> {
   override info(): ChainInfo {
     const info = this.machine.info();

@@ -9,7 +9,10 @@ import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
 /** A node was frozen if its timer fires this many slots late. A clock that jumps ahead looks the same. */
 const FROZEN_SLOTS = 2;
-/** When a node starts together with the network, its neighbours' chain is shorter than this. */
+/**
+ * A node with an empty chain counts as downloading if a neighbour's chain has at least this many blocks. If a node
+ * starts together with the network, its neighbours have fewer.
+ */
 const BULK_BLOCKS = 5;
 
 /** A node that notices when it was frozen. */

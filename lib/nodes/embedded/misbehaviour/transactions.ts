@@ -50,7 +50,8 @@ export const DOUBLE_SPENDING: LedgerRules = {
   },
   ruledOut: (takes, lib) => {
     const gone = LEDGER_RULES.ruledOut(takes, lib);
-    // Keep rejecting conflicts over a position in a channel, whose keys contain a slash, but let notes be spent again.
+    // Keep rejecting conflicts over a position in a channel, but let notes be spent again. Only the keys of channel
+    // positions contain a slash.
     return gone?.includes("/") ? gone : undefined;
   },
 };

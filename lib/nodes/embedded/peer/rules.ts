@@ -35,7 +35,10 @@ function messageTo(channel: string): SignedTx {
   return signInscription({ channel, parent: ZERO_ID, inscription: Uint8Array.of(1) }, channelSigner());
 }
 
-/** Returns a valid body that gives a block a new id, so that no node refuses it because of a cached result. */
+/**
+ * Returns a valid block body that gives the block a new id, so that no node refuses the block because of a cached
+ * result.
+ */
 const newBody = (material: Material) => [messageTo(randomId(material))];
 
 export function embeddedPeer(

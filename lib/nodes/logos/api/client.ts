@@ -24,8 +24,9 @@ import { BLOCK_EVENTS, SERVICE_ROUTES, servicesOf } from "./service-client.ts";
 /** Added to the fee, because the price may rise while the transaction waits for a block. */
 const PRIORITY_PERCENT = 12;
 /**
- * The fixed part of the fee reserve for the 0.2 releases, which take the reserve in units instead of percent. One unit
- * per byte covers a price rise of 1, and this constant covers the bytes outside the message.
+ * The fixed part of the fee reserve for the 0.2 releases, which take the reserve in units instead of percent. The
+ * reserve allows for a price rise of 1: it has one unit for each byte of the message, plus this constant for the
+ * transaction's other bytes.
  */
 const PRIORITY_UNITS = 500;
 /** Accepts block events in any format, because they are only compared with each other. */

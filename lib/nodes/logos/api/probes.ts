@@ -65,9 +65,9 @@ export async function forkOf(caller: Caller, signal: AbortSignal | undefined): P
 }
 
 /**
- * Detects a build's formats by submitting operations without proofs. If the node can parse one, it refuses it in the
- * same words as a transfer without a proof. Nodes ignore unknown fields, so the format with fewer fields is tried
- * first.
+ * Detects which request formats a build accepts, by submitting operations without proofs. If the node can parse an
+ * operation, it gives the same refusal as for a transfer without a proof. Nodes ignore unknown fields, so the format
+ * with fewer fields is tried first.
  */
 export const probeForms = once(async (caller, signal): Promise<ActForms> => {
   const fork = await forkOf(caller, signal);

@@ -1,4 +1,7 @@
-/** Compares what a node reports with the files that the run wrote, because a build can accept them but misread them. */
+/**
+ * Compares what a node reports with the configuration files that the run wrote, because a build may accept the files
+ * but misread them.
+ */
 
 import * as v from "valibot";
 import { CodedError } from "../../../core/errors.ts";

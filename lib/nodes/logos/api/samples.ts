@@ -101,7 +101,10 @@ function rangeProbes({ belowTip, belowFinal, slot, isSurvey }: ProbeMaterial) {
 
 const ofBlock = (material: ProbeMaterial) => blockProbes(material, (id) => ({ url: { id } }));
 
-/** Returns the requests to a route that answers for the block `tip`, or for the node's tip without it. */
+/**
+ * Returns the requests for a route with the optional parameter `tip`. The route answers for that block, or by default
+ * for the node's own tip.
+ */
 function tipProbes({ tip, belowTip, unknown }: ProbeMaterial, url = {}) {
   return {
     "no block": { url },

@@ -38,7 +38,7 @@ const OPERATIONS: Readonly<Record<number, string>> = {
   64: "work-claim",
 };
 
-/** An object whose only key names the event. */
+/** An event, given as an object with a single key. That key is the event's type. */
 const variantSchema = v.pipe(
   v.record(v.string(), v.record(v.string(), v.unknown())),
   v.transform((variant) => Object.entries(variant).map(([type, fields]) => ({ type, fields }))),

@@ -14,7 +14,10 @@ export async function noteOf({ caller }: BenchNode, pk: string): Promise<OwnedNo
   return { id: first[0], value: first[1], pk };
 }
 
-/** Returns the leader's newest transaction whose operations contain the id `named`. Its own id may be unknown. */
+/**
+ * Returns the newest transaction in the leader's chain whose operations contain the id `named`. This finds a
+ * transaction even if its own id is unknown.
+ */
 export async function naming({ leader: { client, caller }, blocks }: Bench, named: string) {
   let { tip: id, height } = await client.info();
   for (const walk = new ChainWalk(); height > 0; height--) {
@@ -28,7 +31,10 @@ export async function naming({ leader: { client, caller }, blocks }: Bench, name
   return undefined;
 }
 
-/** Waits for a transaction that names an id, and expects these operations. */
+/**
+ * Waits until a block has a transaction that contains the id `named`, and checks that its operations have these
+ * `types`.
+ */
 export async function included(
   bench: Bench,
   named: string,

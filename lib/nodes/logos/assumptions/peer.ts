@@ -17,7 +17,8 @@ async function exchange(bench: Bench, link: PeerLink): Promise<void> {
   const announced: HeaderId[] = [];
   await until(bench, "the node to ask the test peer for a block that it has announced", async () => {
     for (const id of announced) if ((await link.fateOf(id)) !== "unasked") return true;
-    // A node drops a block whose slot is final, so each attempt starts from the newest block.
+    // Start each attempt from the newest block, because a node drops a block whose slot is at or before that of its
+    // last final block.
     const tip = await client.outline((await client.info()).tip);
     const bytes = tip && (await link.download(tip.id, [tip.parent]))?.at(-1);
     if (!tip || !bytes) return false;

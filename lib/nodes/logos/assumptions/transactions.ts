@@ -229,7 +229,7 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
       const refusal = await bench.leader.services.disperse((await signed(bench, pk)).sealed);
       if (refusal !== null) throw differs(`the node refuses it: ${refusal}`);
     }),
-    // The route came without a change of layout. So a comparison must ask both builds to see that both lack it.
+    // A build's data layout doesn't tell whether it has this route, so try the route on every build that may have it.
     appliesTo: (site) => layoutOf(site).hasUncles === true,
   },
 ];

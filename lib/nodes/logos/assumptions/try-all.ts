@@ -55,7 +55,8 @@ export function refusedTrial(how: string): Trial {
 }
 
 /**
- * Checks that the nodes make a block, take a payment and refuse a changed proof. Returns how they fail, or null.
+ * Checks that the nodes make a block, accept a payment and refuse a tampered proof. Returns a description of the
+ * failure, or null if all checks pass.
  */
 export async function flawOfProofs(site: Site): Promise<string | null> {
   const withNeeds = (one: Assumption): Assumption[] => [one, ...one.needs.flatMap(withNeeds)];

@@ -29,8 +29,8 @@ export function placeConfig({ second }: NodeDialect, { bound, keys }: KeyedNode,
           host: listen,
           port: peerPort,
           node_key: keys.peer.secret,
-          // A long pause drops a node's connections, and only this search finds its peers again. With the default
-          // interval of five minutes, the node could finalise its own fork first.
+          // A long pause drops a node's connections, and only Kademlia's periodic bootstrap finds its peers again. With
+          // the default interval of five minutes, the node could finalise its own fork first.
           kademlia: { periodic_bootstrap_interval_secs: 30 },
           nat: { type: "static", external_address: quic(host, peerPort) },
         },

@@ -34,7 +34,10 @@ export const BLEND_WORK = {
   damping_num: 1,
   damping_den_offset: 1,
 };
-/** With Blend, each node mines a few solutions in every epoch. At the usual difficulty, that keeps a core busy. */
+/**
+ * Lowers the difficulty of Blend's proof of work. Each node mines a few solutions in every epoch, which would keep a
+ * core busy at the usual difficulty.
+ */
 export const EASY_BLEND_WORK = { ...BLEND_WORK, base_difficulty: 8 };
 /** Disables proof-of-work rewards, so that only stake produces blocks and income. */
 const NO_REWARD = {
@@ -66,7 +69,10 @@ export function deploymentFile(dialect: Dialect, plan: NetworkPlan, chain: strin
   return { ...(file as object), eras: new Map(numbered) };
 }
 
-/** Adds the era's tag unless the patch has one. A patch may omit the tag, to suit releases without tags too. */
+/**
+ * Adds the era's YAML tag unless the patch has one. A patch may omit the tag, so that it also works with releases that
+ * have no tags.
+ */
 function withTag(era: Json, tag: string | undefined): Json {
   if (tag === undefined || !isObject(era)) return era;
   const { [`!${tag}`]: inside, ...rest } = era;
@@ -161,7 +167,7 @@ function consensusOf({ layout }: Dialect, plan: NetworkPlan): object {
   };
 }
 
-/** States the slot length, which is always a whole number of seconds. */
+/** Returns the deployment file's setting for the slot length, which is always a whole number of seconds. */
 function timeOf({ layout: { slot } }: Dialect, { slotMs }: Consensus): object {
   const seconds = slotMs / 1_000;
   return slot === 1 ? { slot_duration_in_seconds: seconds } : { slot_duration: slot.replace("1", String(seconds)) };

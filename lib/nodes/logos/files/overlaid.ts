@@ -1,6 +1,6 @@
 import type { Transport } from "../../../model/node/node-client.ts";
 
-/** Returns a transport that has these members, and otherwise those of the given one. */
+/** Returns a transport that behaves like `transport`, except that `members` override its own. */
 export function overlaid(transport: Transport, members: Partial<Transport>): Transport {
   return new Proxy(transport, {
     get(target, key) {

@@ -21,7 +21,10 @@ const HINT =
 
 const nameOf = (build: Build) => (build.named ? labelOf(build) : PROGRAM);
 
-/** Asks a program whether it accepts its own patch, and those of the nodes that start with it. */
+/**
+ * Asks a program whether it accepts the configuration patches: the program's own patch, and the patch of each node that
+ * starts with that program.
+ */
 export async function logosPatchValidationErrors(
   plan: Plan,
   build: Build,
@@ -44,7 +47,7 @@ export async function logosPatchValidationErrors(
   return [...ofNodes, { code: "NR-PLAN-VALUE", path: `programs.${own.name}`, message, hint: HINT }];
 }
 
-/** A release may lack a setting that the plan varies. */
+/** Checks whether the build accepts the plan's node settings, because a release may lack one of them. */
 async function settingsRefusal(
   { chain }: Plan,
   build: Build,
@@ -59,8 +62,9 @@ async function settingsRefusal(
 }
 
 /**
- * Asks `logos-blockchain-node` whether it accepts the plan's deployment file. Its values limit each other, so they are
- * checked together. Otherwise every node would end at its start, which looks like a bug of the node.
+ * Asks `logos-blockchain-node` whether it accepts the plan's deployment file. The file's values constrain each other,
+ * so they are checked together. Without this check, an invalid file would make every node exit at startup, which looks
+ * like a bug of the node.
  */
 export async function logosChainValidationErrors(plan: Plan, build: Build): Promise<readonly ValidationError[]> {
   if (plan.nodeFiles !== undefined) return [];

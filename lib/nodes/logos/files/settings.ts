@@ -150,7 +150,7 @@ export function returnConfig(
   return merge({ cryptarchia: { service: { bootstrap } } }, download);
 }
 
-/** Writes whole seconds in the form in which this release writes one. */
+/** Formats a whole number of seconds in this release's duration format. */
 function duration(ms: number, { second }: NodeDialect): Json {
   return second.replace("1", String(ms / 1_000));
 }

@@ -116,7 +116,7 @@ export function bodyRoot(uncles: readonly SignedHeader[], txs: readonly EncodedT
  */
 export function encoded({ format, header, signature, uncles, txs }: BlockParts): Offer {
   const [head, others] = [headerBytes(header, format), joined(uncles, format)];
-  // The proposal of an empty block is its canonical encoding, in every format.
+  // In every format, the gossiped proposal for an empty block is the same as the block's canonical encoding.
   const canonical = new Writer().bytes(head).u8(uncles.length).bytes(others).u16(txs.length);
   const bincode = new Writer().bytes(head).bytes(signature).u64(uncles.length).bytes(others).u64(txs.length);
   for (const tx of txs) {

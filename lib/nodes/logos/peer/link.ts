@@ -38,7 +38,10 @@ const MOST_BLOCKS = 64;
  */
 const OVERLONG = { promised: 64 * 1024 * 1024, sentMiB: 28 } as const;
 
-/** Speaks gossipsub and the node's downloads on one connection. It subscribes to nothing, so it joins no mesh. */
+/**
+ * Speaks gossipsub and the node's download protocol over one connection. It subscribes to no topic, so it joins no
+ * mesh.
+ */
 export class Libp2pLink implements PeerLink {
   readonly #connection: QuicConnection;
   /** The name of the protocol for downloads. */

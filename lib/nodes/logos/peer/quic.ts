@@ -59,7 +59,7 @@ export function loadAddon(folder: string): Addon {
 /** The start of an Ed25519 key pair in libp2p's encoding. */
 const KEY_PAIR = Uint8Array.of(8, 1, 18, 64);
 
-/** Returns the settings of an endpoint with a new identity, so that a node takes each link for another peer. */
+/** Returns the settings of an endpoint with a new identity, so that a node sees each link as a different peer. */
 export function newIdentity({ QuinnConfig }: Addon): object {
   const secret = randomBytes(32);
   return new QuinnConfig({

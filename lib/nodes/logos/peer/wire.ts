@@ -64,7 +64,7 @@ const delimited = (bytes: Uint8Array) => protobuf.Writer.create().bytes(bytes).f
 const utf8 = (text: string) => new TextEncoder().encode(text);
 export const line = (text: string) => delimited(utf8(`${text}\n`));
 
-/** The numbers of the fields of gossipsub's messages, and of the one in which a node identifies itself. */
+/** The protobuf field numbers in gossipsub's messages, and in the message with which a node identifies itself. */
 const FIELD = { subscription: 1, subscribedTopic: 2, publish: 2, data: 2, topic: 4, protocols: 3 } as const;
 const BYTES = 2;
 
@@ -91,7 +91,7 @@ export function publication(topic: string, data: Uint8Array): Uint8Array {
   return delimited(field(FIELD.publish, concatBytes(field(FIELD.data, data), field(FIELD.topic, utf8(topic)))));
 }
 
-/** Returns the topics whose subscription a message of gossip announces. */
+/** Returns the topics to which the sender of a gossipsub message subscribes in that message. */
 export function topicsIn(message: Uint8Array): string[] {
   return fieldsOf(message, FIELD.subscription)
     .flatMap((subscription) => fieldsOf(subscription, FIELD.subscribedTopic))

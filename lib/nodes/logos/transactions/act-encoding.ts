@@ -13,7 +13,7 @@ import { encodeDeclaration, idOfDeclaration } from "../declarations.ts";
 
 /** The signatures that an operation needs. Without any, it gets no proof. */
 interface Signing {
-  /** The keys for which the node's wallet proves. */
+  /** The keys whose ownership the node's wallet must prove. */
   readonly owners?: readonly NotePublicKey[];
   readonly signer?: ChannelSignature["signer"];
   readonly signatures?: readonly ChannelSignature[];
@@ -41,7 +41,7 @@ export interface ActForms {
 
 export const USUAL_FORMS: ActForms = { chainsConfigurations: false, hasChannelBalances: false, retiresWithNote: true };
 
-/** A declaration's id and nonce as a node lists them. Builds derive both in different ways. */
+/** A declaration's id and nonce as a node lists them. Each build may derive them differently. */
 export type Listed = Pick<Declaration, "id" | "nonce">;
 
 const idsOf = (notes: readonly OwnedNote[]) => notes.map(({ id }) => id);

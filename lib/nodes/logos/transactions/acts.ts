@@ -119,7 +119,8 @@ export function operationsClient(
       const { hasChannelBalances, retiresWithNote } = await probeForms(caller, signal);
       return [
         ...(isFree ? (["fees", "funding"] as const) : []),
-        // No request shows whether providers must be unique. The node got that rule on the same day as notes in channels.
+        // No request shows whether providers must be unique. Infer that from support for notes in channels, which the
+        // node gained on the same day.
         ...(hasChannelBalances ? (["channel-notes", "unique-providers"] as const) : []),
         ...(retiresWithNote ? [] : (["withdrawal-notes"] as const)),
       ];
@@ -203,7 +204,7 @@ export function operationsClient(
     },
 
     async claim(signal) {
-      // An answer in an unknown format only leaves claims untested, so it doesn't end the run.
+      // Don't end the run if the answer has an unknown format. Reward claims then just stay untested.
       const claimer = new Caller(node, overlaid(client.transport, { onUnknownForm: () => undefined }));
       try {
         const reply = await servicesOf(claimer, signal).claimReward();

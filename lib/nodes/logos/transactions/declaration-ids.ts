@@ -45,7 +45,10 @@ export function withOwnIds(reader: LedgerReader, caller: Caller, aliases: Map<st
   };
 }
 
-/** Records the likely ids of declarations, because a node doesn't list ended ones or those of other branches. */
+/**
+ * Records the ids that nodes probably give to declarations, because a node doesn't list declarations that have ended or
+ * are on other branches.
+ */
 export function noteAliases(operations: readonly Operation[], aliases: Map<string, string>): void {
   for (const { declaration, aliases: ids = [] } of operations.filter((one) => one.type === "declare")) {
     for (const id of ids) aliases.set(id, declaration);

@@ -23,8 +23,9 @@ export function watchingWallet(transport: Transport, tell: () => void): Transpor
 }
 
 /**
- * Returns a transport that asks for a balance again if a block arrived meanwhile. The wallet catches up with the tip, and
- * then reads the tip once more, so it can find a block that it doesn't know yet. The check `ledger` doesn't use this.
+ * Returns a transport that retries a balance request if a block arrived during it. The node's wallet catches up with
+ * the tip and then rereads the tip, which may by then be a block that the wallet doesn't know. The check `ledger`
+ * doesn't use this transport.
  */
 export function askingAgain(transport: Transport): Transport {
   return overlaid(transport, {

@@ -47,7 +47,7 @@ const PRICES = get(
   v.object({ tip: v.string(), execution_base_gas_price: u64Schema, storage_gas_price: u64Schema }),
 );
 
-/** Returns the calls that show what a block has used, and what that did to the prices. */
+/** Returns the client methods that read a block's resource usage and the resulting gas prices. */
 export function marketOf(caller: Caller): NonNullable<NodeClient["market"]> {
   return {
     usage: (id, options) => caller.find(USAGE, { id }, options),

@@ -33,8 +33,8 @@ const FILES: Readonly<Record<string, string>> = {
   deployment: TEMPLATE,
 };
 /**
- * The flags of the genesis tool whose inputs each add a note that doesn't count as stake. Newer tools have the second
- * flag instead of the first.
+ * The genesis tool's flags for faucets. Each adds a note that doesn't count as stake. Newer tools have the second flag
+ * instead of the first.
  */
 const FAUCET_FLAGS = ["faucet", "consensus-excluded-keys"];
 const fileOf = (flag: string) => FILES[flag] ?? `${flag}.yaml`;
@@ -100,10 +100,13 @@ function identityOf({ runId, chainId = runId, chainStartMs }: Binding): Json {
   return { chain_id: chainId, genesis_time: new Date(chainStartMs).toISOString().replace(/\.\d+/, "") };
 }
 
-/** Returns the inputs that distribute notes. They list only the plan's notes, because those may fill the genesis. */
+/**
+ * Returns the tool's inputs that distribute notes. They list only the plan's notes, because the genesis may have no
+ * room for more.
+ */
 function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedNode[], rule: KeyRule): Inputs {
   const declared = nodes.slice(0, providersOf(plan).length);
-  // The tool locks a note of each provider's Blend key, so that key gets the node's stake.
+  // Give a provider's stake to its Blend key, because the tool locks a note that this key owns.
   const holders = notesOf(plan, nodes, rule).map(({ pk, value }, index) => ({
     zk_id: declared[index]?.keys.blend.public ?? pk,
     stake: Number(value),

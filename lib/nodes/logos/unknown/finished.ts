@@ -20,7 +20,10 @@ import { keyedNodes } from "../network.ts";
 import { parseYaml, patched, readText, valueAt, writeYaml } from "./document.ts";
 
 const LAYOUT = `--node-files takes a folder with ${DEPLOYMENT_FILE} and a file for each node: node-1.yaml, node-2.yaml and so on.`;
-/** The run replaces these settings as a whole. They would lead a test node to other hosts, or to real state. */
+/**
+ * The run replaces each of these settings entirely, because the user's values could point a test node at other hosts or
+ * at real state.
+ */
 const REPLACED = [
   "network.backend.swarm.nat",
   "cryptarchia.network.bootstrap.ibd.peers",

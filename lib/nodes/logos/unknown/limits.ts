@@ -1,6 +1,6 @@
 /**
- * Refuses the parts of a plan that need more knowledge of the chain than nomos-run has if the genesis comes from a
- * checkout or from user-supplied files.
+ * Refuses the parts of a plan that need detailed knowledge of the chain. nomos-run lacks that knowledge if the genesis
+ * comes from a checkout or from user-supplied files.
  */
 
 import * as v from "valibot";
@@ -96,7 +96,7 @@ export function unknownBuildValidationErrors(plan: Plan, { deployment }: ChainFi
  */
 export function finishedLimits(plan: Plan, { deployment, startMs }: ChainFiles, nowMs: number): ReleaseLimits {
   const { chain, seed, topology, wallets } = plan;
-  // Look for the run's own keys in the user's genesis. It does have them if the files come from an earlier run with the
+  // Look for the run's own keys in the user's genesis. They are there if the files come from an earlier run with the
   // same seed.
   const keys = [...walletKeys(plan), ...topology.nodes.map(({ name }) => nodeKeys(seed, name).fees)];
   const funded = [

@@ -7,7 +7,7 @@ import { rewardSettings } from "../mining.ts";
 import { LEARNING_RATE } from "../protocol.ts";
 import { valueAt, withValues } from "./document.ts";
 
-/** The keys that builds have for each setting of the chain. */
+/** The configuration keys that different builds use for each chain setting. */
 export const SETTING_KEYS = [
   { name: "learningRate", usual: LEARNING_RATE, keys: ["learning_rate"] },
   {

@@ -36,7 +36,10 @@ function shareFinalBlock(stage: Stage, minHeight: number, seconds: number): Prom
   return stage.steps.expect(stage.all()).toShareFinalBlock({ minHeight, ...within(seconds) });
 }
 
-/** Waits for the nodes to converge. Unlike `toBeWithinBlocks`, each chain must contain the tip of the shortest one. */
+/**
+ * Waits for the nodes to converge. Unlike `toBeWithinBlocks`, this requires every chain to contain the tip of the
+ * shortest chain.
+ */
 function converge(stage: Stage, minHeight: number, blocks: number, seconds: number): Promise<void> {
   const nodes = stage.all();
   const look = () => {

@@ -138,7 +138,10 @@ function ofRecords(cast: Cast, check: (stage: Stage, records: readonly GasRecord
   );
 }
 
-/** Records each block from the first on, until the chain is this many slots past its next block. */
+/**
+ * Records the gas prices of every block after the genesis. Stops when the tip is `slots` slots past the first new
+ * block.
+ */
 async function recordPrices(stage: Stage, node: StepNode, slots: number, seconds: number): Promise<void> {
   const known = new Map<string, GasRecord>();
   const next = node.chain().height;

@@ -7,7 +7,7 @@ import { within, wrongSentence } from "../sentence.ts";
 import type { Holder, Stage } from "../stage.ts";
 import { transferFunds } from "./funding.ts";
 
-/** More outputs than a transaction can have. A step that asks for this many is rejected. */
+/** One more than the maximum number of outputs in a transaction. A step that asks for this many is rejected. */
 const TOO_MANY = 256;
 /** The time limit, in seconds, for including the transactions that empty a wallet. */
 const DRAIN_SECONDS = 600;
@@ -62,7 +62,9 @@ export const PAYMENT_PHRASES: readonly Phrase[] = [
   ),
 ];
 
-/** Pays `count` outputs in one transaction. A node pays from its own wallet with a transaction for each. */
+/**
+ * Pays `count` outputs in one transaction. If the payer is a node's own wallet, each output gets its own transaction.
+ */
 export async function send(
   stage: Stage,
   from: Holder,

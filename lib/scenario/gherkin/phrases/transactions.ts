@@ -159,8 +159,8 @@ function tryInvalid(cast: Cast, alias: string, node: string): Action {
 }
 
 /**
- * Checks that a transaction stays out of the chain for some blocks. They are counted on the lowest node, from the time
- * at which no mempool has the transaction.
+ * Checks that a transaction stays out of the chain for some blocks. The count begins once no mempool has the
+ * transaction, and uses the node with the lowest height.
  */
 function staysAbsent(stage: Stage, alias: string, blocks: number, seconds: number): Promise<void> {
   const nodes = stage.all();

@@ -89,7 +89,8 @@ export const WALLET_PHRASES: readonly Phrase[] = [
   }),
 
   planning("I log wallet balances for all wallets", (cast) => {
-    // Skip stake wallets, because the run no longer expects a node to lead once a step has touched its stake.
+    // Skip stake wallets. Once a step has used a node's stake wallet, the run no longer expects that node to make
+    // blocks.
     const names = [...cast.wallets].flatMap(([name, role]) =>
       "own" in role && role.own === "stakeWallet" ? [] : name,
     );

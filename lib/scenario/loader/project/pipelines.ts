@@ -64,7 +64,10 @@ function configFlag(scenarios: string): string {
   return scenarios === "." ? "" : ` --config ${pathWord(`${scenarios}/${PROJECT_FILE}`)}`;
 }
 
-/** Returns the command that runs the scenarios, unless this pipeline already names their folder or needs none. */
+/**
+ * Returns the command that runs the scenarios. Returns null if the pipeline already has that command, or if this is the
+ * node's own repository.
+ */
 export function missingCommand(pipeline: string, { scenarios, isNode }: Omit<Repository, "isIncluded">): string | null {
   const command = `nomos-run run ${pathWord(scenarios)}`;
   const isNamed = pipeline.split("\n").some((line) => `${line} `.includes(`${command} `));

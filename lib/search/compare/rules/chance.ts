@@ -21,7 +21,10 @@ export interface Counts {
   readonly controls: number;
 }
 
-/** Returns true if these counts are unlikely for every rate that both builds could have in common. */
+/**
+ * Returns true if these counts would be unlikely if both builds showed the observation at the same rate, whatever that
+ * rate is.
+ */
 export function isBeyondChance(
   { repeats, hits, controls }: Counts,
   max = hits === repeats ? MAX_CHANCE.always : MAX_CHANCE.sometimes,
@@ -29,7 +32,10 @@ export function isBeyondChance(
   return hits > 0 && RATES.every((rate) => binomialAtLeast(repeats, rate, hits) * (1 - rate) ** controls < max);
 }
 
-/** Estimates how many further runs of both builds prove a difference. The first run counts towards its rate. */
+/**
+ * Estimates how many more runs of both builds are needed to prove a difference. The estimated hit rate includes the
+ * first run.
+ */
 export function runsToProve({ repeats, hits, controls }: Counts): number {
   const rate = (hits + 1) / (repeats + 1);
   const proves = (runs: number) =>

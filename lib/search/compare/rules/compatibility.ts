@@ -158,7 +158,7 @@ export class Compatibility {
     return is === "needless" || (is !== "working" && this.#breaksOf(scenario).length >= BREAKING_RUNS);
   }
 
-  /** False once the builds are known to split, or if no plan can have both. */
+  /** False if the builds are known to fork into separate chains, or if no valid plan can include both builds. */
   get canMix(): boolean {
     return this.#scenarios["mixed network"] !== null && MIXING.every((way) => this.resultOf(way).is !== "broken");
   }

@@ -40,12 +40,16 @@ type RuledCase = DisagreeingCase & CaseResult;
 /** A disagreement that is too harmless to fail the comparison is rerun in at most this many scenarios. */
 const MAX_HARMLESS_CASES = 4;
 /**
- * Once a disagreement has proved to be noise in this many scenarios, one more that wasn't rerun is probably noise too.
+ * Once a disagreement has proved to be noise in this many scenarios, it is presumed to be noise in a further scenario
+ * that wasn't rerun.
  */
 const USUAL_NOISE = 4;
 /** A disagreement that never repeats, but shows in this many scenarios, may be a race in the new build. */
 const SUSPICIOUS_CASES = 3;
-/** Unless swapping the builds confirms a disagreement, it needs this many repeats and runs of the old build. */
+/**
+ * A disagreement is confirmed after this many repeats, and as many runs of the old build alone. It needs fewer if
+ * swapping the builds confirms it.
+ */
 const REPEATS = 2;
 /** A scenario gets up to this many extra runs, to replace runs that couldn't be judged. */
 const SPARE_RUNS = 2;

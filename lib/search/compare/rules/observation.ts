@@ -184,7 +184,8 @@ export class ObservationQuestion implements Question {
     if (this.isReworded) return true;
     if (!this.#isPerScenario)
       return this.#background.seen.has(this.otherSide, this.observation) || this.#sharedCases === this.#cases.length;
-    // If one scenario repeats the observation on this build alone, it is not shared, whatever other scenarios show.
+    // If the observation repeats only on this build in any one scenario, the builds don't share it, whatever other
+    // scenarios show.
     if (this.#counted.some((one) => !one.isShared && isUneven(one))) return false;
     return this.#sharedCases >= Math.min(this.#enoughShared, this.#cases.length);
   }
@@ -338,14 +339,18 @@ export class ObservationQuestion implements Question {
     return this.isUnseenOnNew && isOfOldNode(this.observation, first);
   }
 
-  /** Returns the runs of the strongest case that more runs can help. A case that decides the verdict goes first. */
+  /**
+   * Returns the next runs for the strongest case that more runs can help to decide. Cases that affect the verdict go
+   * first.
+   */
   #nextRound(open: readonly CountedCase[]): Round | undefined {
     const helped = open.flatMap((one) => {
       const tries = this.#triesFor(one);
       return tries ? { one, tries } : [];
     });
     const urgent = helped.filter(({ one }) => this.#isUrgent(one));
-    // A short scenario that shows a bug only sometimes can cost more than the trial that showed it.
+    // Sort by the total time to prove the bug: a short scenario that fails only sometimes can need more time than the
+    // original trial.
     if (urgent[0] && urgent[0].one.hits > 0 && urgent[0].one.hits < urgent[0].one.repeats)
       urgent.sort((a, b) => a.one.seconds * runsToProve(a.one) - b.one.seconds * runsToProve(b.one));
     const chosen = urgent[0] ?? helped[0];
@@ -385,7 +390,7 @@ export class ObservationQuestion implements Question {
     const isDecisive = this.#isDecisive(one);
     const isOtherBlind = controls === 0 && tries.other >= (isDecisive ? MAX_BLIND : 1);
     const isOwnBlind = repeats === 0 && tries.own >= MAX_BLIND;
-    // Only repeats can clear the new build here, so they all start at once.
+    // Only repeats can show that the new build doesn't have this failure, so start them all at once.
     if (isDecisive && this.#isOfOldNode(one) && tries.own - repeats < MAX_BLIND)
       return { own: tries.own + MISSED_REPEATS - repeats, other: 0 };
     if (isOtherBlind || isOwnBlind) return undefined;
@@ -395,8 +400,8 @@ export class ObservationQuestion implements Question {
     const fewest = Math.min(tries.own, tries.other);
     if (this.#isSteadySplit(one) && fewest < SPLIT_RUNS) return { own: SPLIT_RUNS, other: SPLIT_RUNS };
     // A single repeat usually decides the matter, so start with one. Skip this step for a crash or a rule violation,
-    // which is more likely to repeat than a delay.
-    // That includes one after an upgrade, which needs no meeting of two builds.
+    // which is more likely to repeat than a delay. That also holds after an upgrade, because such a failure doesn't
+    // depend on two builds interacting.
     const isOfOneBuild = this.side !== "mixed" || one.scenario.trial === undefined;
     const willRepeat = isOfOneBuild && observation.failure && roleOf(observation.failure) !== "symptom";
     if (repeats === 0 && !(isDecisive && (willRepeat || this.#isFrequent))) return { own: tries.own + 1, other: 0 };
@@ -538,7 +543,10 @@ export class ObservationQuestion implements Question {
   }
 }
 
-/** Returns true if the remaining runs could still prove a difference that is no failure. */
+/**
+ * Returns true if the remaining runs could still prove that the builds differ. This is for observations that aren't
+ * failures.
+ */
 function mayStillDiffer({ tries, repeats, hits, controls }: CountedCase): boolean {
   const left = (runs: number) => Math.max(0, MAX_RUNS_OF_DIFFERENCE - runs);
   const own = left(tries.own);

@@ -1,6 +1,6 @@
 /**
- * Recognises bugs of the old build that its reruns don't show under the same name. Without these signs, each such bug
- * of a real node would leave a comparison inconclusive.
+ * Recognises bugs of the old build that appear under a different name when the old build reruns the scenario. Otherwise
+ * each such bug of a real node would leave a comparison inconclusive.
  */
 import { chainRules } from "../../../expectations/chain-rules.ts";
 import { noContradiction } from "../../../expectations/no-contradiction.ts";
@@ -13,8 +13,9 @@ import type { Trial } from "../../trial.ts";
 import { buildLogging, stemIn } from "../wording.ts";
 
 /**
- * Returns true if a failure in a network with both builds is an old node's own error, its crash, the end of one of its
- * services, or a symptom of those. Any other failure can name a node that has only shown another node's bad block.
+ * Returns true if a failure in a network with both builds is an old node's logged error, crash or ended service, or a
+ * symptom of those. Other failures don't count, because the node that they name may only have reported another node's
+ * bad block.
  */
 export function isOfOldNode(observation: Observation, trial: Trial): boolean {
   const { failure } = observation;

@@ -11,7 +11,10 @@ import { ANY, FaultSequence, FEW, possible } from "./fault-sequence.ts";
 import { lacksSetting, withChain, withSettings } from "./settings.ts";
 import type { Theme } from "./theme.ts";
 
-/** If a node with a third of the stake makes none of this many blocks, the run suspects it and keeps watching it. */
+/**
+ * The run suspects that a node with a third of the stake has stopped making blocks if it makes none of this many. The
+ * run then keeps watching that node.
+ */
 const LEADING_BLOCKS = 35;
 
 /** The range for how long a node stays cut off. It is wide, because nodes' timeouts range from seconds to minutes. */

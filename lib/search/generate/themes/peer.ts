@@ -25,9 +25,9 @@ const BLOCKS_PER_CASE = 2;
 /** The total time that a node waits for the downloads that the test peer stalls on purpose. */
 const STALLS_MS = 15_000;
 
-/** These cases download the chain that has grown during the others, and take next to no time. */
+/** These cases download the chain that grew during the other cases. They take almost no time. */
 const SERVING: readonly PeerAction["case"][] = ["request-recent-blocks", "request-final-blocks", "request-whole-chain"];
-/** With batches of this many blocks, a node needs several for the trial's chain. */
+/** The download batch size in blocks. It is small enough that a node needs several batches for the trial's chain. */
 const DOWNLOAD_BATCH = 8;
 
 /** Adds the test peer's cases to a trial. Forged blocks come first, because they needn't wait for a new valid block. */

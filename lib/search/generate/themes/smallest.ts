@@ -141,7 +141,7 @@ function sending(blocks: number, operations: (limits: ChainLimits) => readonly O
   };
 }
 
-/** Most mistakes with lists show with a few items, but not with one or two. */
+/** Gives each operation a few items, because most bugs in handling lists don't show with only one or two. */
 function withFewItems(kinds: readonly OperationKind[], more: Partial<Operation> = {}) {
   return (limits: ChainLimits) =>
     kinds.map((kind): Operation => {
@@ -169,7 +169,10 @@ function faulting(hit: (sequence: FaultSequence, blockMs: number) => FaultSequen
   };
 }
 
-/** A node is suspected of no longer making blocks if it makes none of this many, nor any in the wait for finality. */
+/**
+ * The run suspects that a node has stopped making blocks if it makes none of this many blocks, and none during the wait
+ * for finality.
+ */
 const LEADING_BLOCKS = 20;
 /** A k so large that a partition of more than a minute ends before its blocks become final. */
 const LONG_CUT_K = 50;
@@ -185,7 +188,8 @@ const BOTH_WAYS = { oneWay: false } as const;
 const restartingTwice: Add = (document, draw) => {
   const nodes = roster(document.topology);
   const { name: node, index, stake } = must(nodes.at(-1), "a node");
-  // A short epoch has 3 k blocks. After these numbers of blocks, the last final one is in the first and the third epoch.
+  // A short epoch has 3 k blocks. The last final block is in the first epoch after `first` blocks, and in the third
+  // epoch after `second` blocks.
   const [first, second] = [2 * draw.quickK, 7 * draw.quickK];
   const after = { node, age: "restarted" } as const;
   const before = sending(3, ({ messageBytes }) => [

@@ -31,7 +31,7 @@ export interface Subject {
 
 /** In `add`, `resolved` is the plan of the document so far. */
 export interface ThemeDraw extends Subject {
-  /** The theme's own stream, so that its draws don't shift those of others. */
+  /** The theme's own random stream, so that its draws don't change those of other themes. */
   readonly random: Random;
   /** True if the trial starts from a long chain that the search has grown. */
   readonly isGrown: boolean;
@@ -51,8 +51,8 @@ export interface Theme {
   /** Like `lacks`, for a reason that only the events of a trial can show. */
   lackedIn?(events: readonly RunEvent[]): string | null;
   /**
-   * Returns true if a trial has tested this theme. By default, a theme with `needs` or only `faults` needs a fault that
-   * took effect.
+   * Returns true if a trial has tested this theme. By default, a theme that has `needs`, or has only `faults`, counts
+   * as tested only if a fault took effect.
    */
   tookEffect?(events: readonly RunEvent[]): boolean;
   /** The themes that a trial must have too. They stand before it in `THEMES`. */
@@ -67,7 +67,7 @@ export interface Theme {
   readonly onlyWith?: readonly string[];
   /** Scales how often the theme is drawn for a mix. Only a theme whose trials take very long has less than 1. */
   readonly share?: number;
-  /** The kinds of fault that are drawn for its trials, after all themes have added themselves. */
+  /** The kinds of fault that are drawn for this theme's trials, after `add` has run for all themes. */
   readonly faults?: readonly FaultName[];
   /** Adds its settings, workloads, expectations or fixed faults (`withFaults`) to a trial. Drawn faults come after these. */
   add?(document: WrittenDocument, draw: ThemeDraw): WrittenDocument;
@@ -75,7 +75,7 @@ export interface Theme {
   readonly cut?: Cut;
 }
 
-/** Adds a built-in workload. If the document has one of this kind, the options join its own. */
+/** Adds a built-in workload. If the document already has one of this kind, merges the options into that one. */
 export function withWorkload(
   document: WrittenDocument,
   kind: string,
@@ -84,7 +84,7 @@ export function withWorkload(
   return { ...document, workloads: withComponent(document.workloads, kind, options) };
 }
 
-/** Adds a built-in expectation. If the document has one of this kind, the options join its own. */
+/** Adds a built-in expectation. If the document already has one of this kind, merges the options into that one. */
 export function withExpectation(
   document: WrittenDocument,
   kind: string,

@@ -31,7 +31,7 @@ import {
   wrongTransactions,
 } from "./traffic.ts";
 
-/** All themes, in the order in which they add themselves to a trial. `theme.ts` says how to add one. */
+/** All themes, in the order in which they are applied to a trial. `theme.ts` explains how to add a theme. */
 export const THEMES: readonly Theme[] = [
   // Settings of the chain and the nodes come first, because rates and times depend on them.
   publicNetwork,

@@ -1,4 +1,7 @@
-/** The themes of varied and wrong traffic. All but the odd requests add their kinds to one workload. */
+/**
+ * The themes of varied and invalid traffic. They all add their kinds of operation to the same workload, except for the
+ * theme of odd requests.
+ */
 import * as v from "valibot";
 import type { Random } from "../../../core/random.ts";
 import { liveness } from "../../../expectations/liveness.ts";
@@ -211,7 +214,8 @@ export const idleTimes: Theme = {
 };
 
 /**
- * A node stays down for this many blocks, so that its old connections time out. Its peers wouldn't hear it otherwise.
+ * A node stays down for this many blocks, so that its old connections time out. Otherwise its peers wouldn't receive
+ * its messages after the restart.
  */
 export const RESTART_BLOCKS = 7;
 const OVER_RESTARTS = [
@@ -266,8 +270,8 @@ export const oddRequests: Theme = {
     // List the routes explicitly, because `shrink` can only narrow a list that is in the scenario.
     const routes = nodeKind.chain?.routes?.().map(routeName) ?? null;
     const funded = { ...document, wallets: withOwnWallets(document.wallets, [REQUEST_WALLET]) };
-    // Run longer on real nodes. Requests that are known to crash them come last, and leave `liveness` fewer blocks to
-    // judge.
+    // Run longer on real nodes. Requests that are known to crash the nodes are sent last, and the crashes leave
+    // `liveness` fewer blocks to judge.
     const longer = isSimulated ? funded : withDrive(funded, 1.5 * DRIVE_BLOCKS * resolved.forecast.blockIntervalMs);
     return withWorkload(longer, "odd-requests", { rate: isSimulated ? 2 : 10, routes });
   },

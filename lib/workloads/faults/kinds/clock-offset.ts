@@ -42,8 +42,8 @@ export const clockOffset: FaultKind<OptionsOf<typeof fields>> = {
 
   size: ({ offsetMs }) => `${formatDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? "ahead" : "behind"}`,
   draw: ({ random, plan: { consensus }, targets, forMs }) => {
-    // Use at most half of the available time as the offset, because the fault's effect lasts for as long as the offset
-    // after the fault has ended.
+    // Use at most half of the available time as the offset. After the fault ends, its effect lingers for a time equal
+    // to the offset.
     const offMs = consensus.slotMs * random.int(1, Math.max(1, Math.floor(forMs / consensus.slotMs / 2)));
     return { targets, forMs: Math.max(consensus.slotMs, forMs - offMs), offsetMs: random.pick([offMs, -offMs]) };
   },

@@ -101,7 +101,10 @@ function chanceApart(fault: Options, plan: Plan, nodeKind: NodeKind) {
   return { ...worst, chance: Math.min(1, total) };
 }
 
-/** Returns the risk that losses add up along a chain, so that its ends finalise different blocks. */
+/**
+ * Returns the probability that losses add up over the links of a `chain` layout, so that the nodes at its two ends
+ * finalise different blocks.
+ */
 function chanceOverHops(fault: Options, plan: Plan, nodeKind: NodeKind): number {
   const { consensus, topology } = plan;
   if (topology.layout !== "chain") return 0;

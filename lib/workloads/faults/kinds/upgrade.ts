@@ -97,7 +97,10 @@ function readRollback(call: string, value: unknown): Read<boolean | string[]> {
     : isNot(call, value, "true, false or the names of nodes", 'Write true, or "validator-1".');
 }
 
-/** A rollback takes the nodes in reverse order. It is simultaneous only if it undoes a whole simultaneous upgrade. */
+/**
+ * A rollback goes through the nodes in reverse order. It restarts them all at once only if the upgrade did so too and
+ * the rollback undoes all of it.
+ */
 function turns({ to, atOnce, rollback }: Options, chosen: readonly string[], before: NodePrograms): readonly Turn[] {
   const all = [...new Set(chosen)];
   const back = all.filter((name) => (typeof rollback === "boolean" ? rollback : rollback.includes(name)));
@@ -125,7 +128,7 @@ function upgradeAct(targets: readonly string[], program: string): Act {
   };
 }
 
-/** Checks that a new process answers for the node, and that the backend sees it run this program. */
+/** Checks that the node has a new process that responds, and that the backend reports this program for the process. */
 export async function lookForProgram(
   ctx: RunContext,
   target: string,

@@ -54,7 +54,7 @@ export class FaultRun {
     this.#heldByOthers = heldByOthers;
   }
 
-  /** True from the start of the fault until it is over. */
+  /** True from the start of the fault until the wait for recovery has ended. */
   get isOpen(): boolean {
     return this.#phase === "begun" || this.#phase === "ended";
   }
@@ -184,7 +184,8 @@ export class FaultRun {
   }
 
   /**
-   * Waits until all affected nodes have recovered. The timeout restarts if other faults hit one of them or the quorum.
+   * Waits until all affected nodes have recovered. The timeout restarts if other faults hit one of these nodes or break
+   * the quorum.
    */
   async #awaitHealing(ctx: RunContext, recovery: Recovery): Promise<void> {
     const { clock, events, nodeKind, plan, signal } = ctx;

@@ -109,7 +109,10 @@ export class LinkFaults {
     }
   }
 
-  /** Notes that all links are being cleared, so that the next change doesn't bring their conditions back. */
+  /**
+   * Forgets all link faults when the links are being cleared, so that the next change doesn't apply their conditions
+   * again.
+   */
   forget(): void {
     this.#faults.clear();
   }
@@ -128,8 +131,8 @@ export class LinkFaults {
 }
 
 /**
- * Verifies a fault of services or custom nodes from the relay's packet counts. We don't know which of them talk to each
- * other, so one link with traffic is enough.
+ * Uses the relay's packet counts to verify a fault on the links of services or custom nodes. We don't know which of
+ * these links are in use, so one link with traffic is enough.
  */
 async function lookAtGates({ cluster }: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const senders = [...new Set(conditions.map(({ from }) => from))];

@@ -64,9 +64,9 @@ function chanceOfLoss(trip: Trip, pairs: Pairs): number {
 }
 
 /**
- * Verifies cut or lossy links from packet counters. For every running node that receives over such links, a packet must
- * have been dropped at either end. Nodes whose peers are all down are ignored. A cut link without a connection carries
- * no packets, as after a restart, so the receiver's number of peers shows the cut instead.
+ * Verifies cut or lossy links from packet counters. Each running receiver must have lost a packet on such a link, at
+ * either end. Nodes whose peers are all down are ignored. A cut link may have no connection and so no packets, for
+ * example after a restart. The receiver's peer count then verifies the cut instead.
  */
 async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;

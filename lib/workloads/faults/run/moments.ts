@@ -44,7 +44,10 @@ export async function awaitMoment(
   }
 }
 
-/** A node that is fewer blocks behind may only be waiting for gossip. */
+/**
+ * A node counts as downloading once it is this many blocks behind. With a smaller lag, it may only be waiting for
+ * gossip.
+ */
 const BEHIND_BLOCKS = 2;
 
 /** A download can be over between two polls of the block feed, so a node that may be behind is asked directly. */
@@ -68,7 +71,10 @@ function downloading({ cluster, feed, signal }: RunContext, nodes: readonly stri
   };
 }
 
-/** A log shows a block sooner than the node's tip does. The feed reads logs only every 2 s, which is too late for that. */
+/**
+ * Reads the nodes' logs directly, because a block appears there before it becomes the node's tip. The feed reads logs
+ * only every 2 s, which is too slow.
+ */
 function proposed({ cluster, feed, nodeKind: { proposalIn } }: RunContext, nodes: readonly string[]): Watch {
   const logs = proposalIn ? nodes.map((node) => cluster.followLog?.(node) ?? (() => cluster.log?.(node) ?? [])) : [];
   const logged = () => logs.flatMap((lines) => [...lines()].flatMap((line) => proposalIn?.(line) ?? []));

@@ -128,7 +128,8 @@ export class ChaosWorkload implements Workload {
     const { at, follows, options, targets } = foreseen;
     // A repeating fault may not start late. It can simply be skipped, because it will be due again.
     if (!options || options.everyMs !== null || options.minDelayMs !== null) return 0;
-    // A fault that is tied to an event or to the current leader can't wait, because those would have changed.
+    // A fault that is tied to an event or to the current leader can't start late, because the event would be over or
+    // the leader would have changed.
     if (follows || awaitedBy(options) || targets.length === 0) return 0;
     const { slotMs } = plan.consensus;
     const ends = at + lastsMs(foreseen);
@@ -143,7 +144,10 @@ export class ChaosWorkload implements Workload {
     return [...this.#runs.values()].filter(({ isOpen }) => isOpen);
   }
 
-  /** Waits for a fault's trigger until the fault is due again or no longer fits. Returns why it never came, or null. */
+  /**
+   * Waits for a fault's trigger. Gives up when the fault is due again or no longer fits into the run, and returns the
+   * reason. Returns null otherwise.
+   */
   async #missedMoment(ctx: RunContext, planned: ForeseenFault): Promise<string | null> {
     const { options, follows, targets } = planned;
     const moment = awaitedBy(options);

@@ -1,11 +1,11 @@
 import { errorText } from "../../../core/errors.ts";
 import { wrongUse } from "../failure.ts";
 
-/** The answer of a route that only the user knows. A type argument makes it stricter. */
+/** The response of a route whose format only the user knows. Pass a type argument to get a stricter type. */
 // biome-ignore lint/suspicious/noExplicitAny: with `unknown`, every access to a field would need a cast
 export type Loose = any; // oxlint-disable-line typescript/no-explicit-any
 
-/** TypeScript's declarations lack the access to the source text of JSON. */
+/** TypeScript's declarations lack `JSON.rawJSON` and the reviver's `source`, which give access to the raw JSON text. */
 const EXACT = JSON as unknown as {
   parse(text: string, reviver: (key: string, value: unknown, context: { source?: string }) => unknown): unknown;
   rawJSON(text: string): unknown;

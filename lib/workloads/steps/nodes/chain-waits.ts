@@ -10,7 +10,9 @@ import { allViews, eachView, finalHeight, nodesText, viewOf } from "./views.ts";
 
 /** Options of a wait that compares nodes. */
 export interface CompareOptions extends WaitOptions {
-  /** The height that the nodes must also reach. The default of 1 keeps the genesis block from passing the wait. */
+  /**
+   * The height that the nodes must also reach. The default is 1, so that agreeing on the genesis block isn't enough.
+   */
   readonly minHeight?: number;
 }
 

@@ -10,8 +10,9 @@ interface Moment {
 }
 
 /**
- * Returns why a leader should not claim a reward now; null if it can. A claim is valid only in the epoch of the tip that it
- * was built on. The node makes one at any time, and silently drops it if the next block begins another epoch.
+ * Returns why a leader should not claim a reward now; null if it can. A claim is valid only in the epoch of the tip
+ * that it was built on. The node builds a claim whenever it is asked, but silently drops the claim if the next block
+ * begins a new epoch.
  */
 export function whyNoClaim({ slot, tipSlot, epochSlots, slotsToInclude }: Moment): string | null {
   const epoch = Math.floor(slot / epochSlots);

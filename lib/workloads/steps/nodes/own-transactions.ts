@@ -148,7 +148,8 @@ function fund(
     return parent instanceof NotYet ? parent : await at(node).fund({ ...order, message: { ...message, parent } });
   };
   const finish = async (answer: typeof ask) => {
-    // The node may keep the notes of an earlier transaction reserved until that is final.
+    // Allow k extra blocks, because the node may keep an earlier transaction's notes reserved until that transaction is
+    // final.
     const withinMs = within ?? timeForBlocks(tools, [node], blocksToInclude(tools) + tools.ctx.plan.consensus.k);
     const funded = await onceAble(tools, { node, verb: `fund ${label}`, withinMs }, async () => {
       const reply = await answer();

@@ -40,7 +40,7 @@ export function settingsWith(tools: StepTools, call: string, name: string, optio
     option in options ? peerNames(tools, option, name, options[option]) : undefined;
   const apart = ctx.plan.topology.startedBySteps && known.includes("peers") ? [] : undefined;
   const dialled = given("peers") ?? earlier.peers ?? apart;
-  // New peers also replace the earlier download sources, which would otherwise become peers again.
+  // If `peers` is given, also drop the earlier `downloadFrom` nodes. They would otherwise be added to the peers again.
   const downloadFrom = given("downloadFrom") ?? (options.peers === undefined ? sources : undefined);
   return {
     ...earlier,

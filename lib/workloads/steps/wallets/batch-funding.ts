@@ -28,7 +28,10 @@ export function fundApart(
   return all;
 }
 
-/** Funds a chain of transactions. The first spends enough notes for all, and each later one spends the last change. */
+/**
+ * Funds a chain of transactions. The first spends enough notes to pay for all of them, and each later one spends the
+ * change of the previous one.
+ */
 export function fundChained(
   terms: Terms,
   parts: readonly (readonly Output[])[],

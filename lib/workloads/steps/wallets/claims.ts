@@ -60,7 +60,10 @@ export class Claims {
     return await answer.finally(() => racing.delete(answer));
   }
 
-  /** Returns the parent of a channel's next message: the steps' last message, or else the last in a node's chain. */
+  /**
+   * Returns the parent of a channel's next message. That is the last message that the steps wrote to the channel, or
+   * else the channel's last message in the node's chain.
+   */
   parentIn(channel: ChannelId, node: string): MessageId | NotYet {
     const own = this.#transactions.findLast((tx) => tx.draft.message?.channel === channel && !isVoid(tx));
     if (own?.sealed.message !== undefined) return own.sealed.message;

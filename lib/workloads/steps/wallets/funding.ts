@@ -42,7 +42,7 @@ export function fund(order: Order, free: readonly OwnedNote[], price: (draft: Tx
   const withInputs = (draft: TxDraft, more: readonly OwnedNote[]) => ({ ...draft, inputs: [...draft.inputs, ...more] });
   const withOutput = (draft: TxDraft, more: Output) => ({ ...draft, outputs: [...draft.outputs, more] });
 
-  /** Takes the fee from what the draft leaves over, and gives the rest to `pk`. */
+  /** Pays the fee from the draft's surplus (inputs minus outputs), and gives the change to `pk`. */
   const settle = (draft: TxDraft, pk: NotePublicKey, mustKeep: boolean): Funded | undefined => {
     const left = total(draft.inputs) - total(draft.outputs);
     const fees = price(withOutput(draft, { value: 1, pk }));
@@ -95,7 +95,10 @@ function feeFor(fee: Fee | undefined, { least, safe }: Fees): number {
   return "shortBy" in fee ? Math.max(0, least - fee.shortBy) : least + Math.ceil((least * fee.reservePercent) / 100);
 }
 
-/** Tries no note, then each note alone from the smallest up, then more and more of the largest ones. */
+/**
+ * Tries sets of notes until one works: the empty set, then each single note from the smallest up, then the two largest,
+ * the three largest, and so on.
+ */
 function choose<T>(
   notes: readonly OwnedNote[],
   attempt: (notes: readonly OwnedNote[]) => T | undefined,

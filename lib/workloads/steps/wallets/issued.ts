@@ -10,7 +10,10 @@ export interface Issued extends Funded {
   readonly via: string;
   /** True if it was built so that no chain may include it. */
   readonly isInvalid?: boolean;
-  /** Set once a node has accepted the transaction: each running node's start number at that time. */
+  /**
+   * Maps each node that was running when the transaction was accepted to its start number at that time. Absent until a
+   * node accepts the transaction.
+   */
   sentDuring?: ReadonlyMap<string, number>;
   /** True if a node has refused it. */
   wasRefused?: boolean;

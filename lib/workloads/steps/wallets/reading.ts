@@ -12,7 +12,7 @@ import { sorted } from "./funding.ts";
 
 const chains = new WeakMap<StepTools, NamedWallets>();
 
-/** Returns how wallets work on the run's chain. */
+/** Returns the wallet functions for the run's kind of node. */
 export function walletChain(tools: StepTools): NamedWallets {
   const { nodeKind, plan } = tools.ctx;
   return getOrMake(chains, tools, () => {

@@ -174,7 +174,10 @@ export function watchedOf(transaction: KnownTransaction): Watched {
   return { id: transaction.id, label: labels.get(transaction) as string, issued: issued.get(transaction) };
 }
 
-/** Returns true if a transaction was sent, and every node that ran then has started again since. */
+/**
+ * Returns true if all nodes that were running when a transaction was sent have restarted since. Returns false if it was
+ * never sent.
+ */
 export function hasOutlivedNodes({ ctx: { cluster } }: StepTools, { sentDuring }: Issued): boolean {
   const isRestarted = ([name, start]: readonly [string, number]) => {
     const node = cluster.node(name);

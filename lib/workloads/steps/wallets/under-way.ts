@@ -61,7 +61,10 @@ export function blocksWith(tools: StepTools, tip: string, txs: readonly TxHash[]
   return found;
 }
 
-/** Returns another transaction of the steps that spends a note of this one, and is final on a node. */
+/**
+ * Returns a conflicting transaction that is final on a node: one that the steps sent, and that spends one of the same
+ * notes as `tx`.
+ */
 export function finalRival(tools: StepTools, tx: Issued, view: NodeView): Issued | undefined {
   const { byNote } = sentBy(tools);
   const rivals = spentBy(tx)
@@ -104,7 +107,10 @@ function newestWithTransactions(tools: StepTools, tip: string): string {
 /** One request asks a mempool for at most this many transactions. */
 export const ASKED_AT_ONCE = 1_000;
 
-/** Ignores mempool entries that no block can include: invalid ones, included ones, and those with a spent input. */
+/**
+ * Returns true if a node's mempool has a transaction that a block can still include. Transactions that are invalid,
+ * already included or have a spent input don't count.
+ */
 async function hasLiveTransaction(tools: StepTools, { client }: RunningNode, view: NodeView): Promise<boolean> {
   const options = { signal: tools.ctx.signal };
   const { pendingItems } = await client.mempool(options);

@@ -47,7 +47,10 @@ const MANY_MISSED = 5_000;
 const CERTAIN_DEVIATIONS = 1.645;
 /** Gaps between blocks that are less likely than this are ignored. */
 const NEGLIGIBLE = 1e-12;
-/** Ratio between the lengths of long gaps. Other lengths are rounded up, which errs on the safe side. */
+/**
+ * Long gaps between blocks are grouped by length, and each group is this many times as long as the previous one.
+ * Lengths in between are rounded up, which errs on the safe side.
+ */
 const GAP_GROWTH = 1.02;
 
 /** The properties of the chain that limit the throughput of channels. */
@@ -122,7 +125,10 @@ interface Gap {
   readonly chance: number;
 }
 
-/** Returns the geometric gaps with their probabilities. Long gaps are grouped in steps of 2 %. */
+/**
+ * Returns the possible gaps between blocks with their probabilities, which follow a geometric distribution. Long gaps
+ * are grouped in steps of 2 %.
+ */
 function gapsBetweenBlocks(p: number): Gap[] {
   const gaps: Gap[] = [];
   for (let slots = 1, left = 1; left > NEGLIGIBLE; slots = Math.ceil(slots * GAP_GROWTH + 1e-9)) {
@@ -143,7 +149,10 @@ interface Missed {
 /** Recent results of {@link missedPerGap}. A search checks the same load again with each fault that it adds. */
 const knownMisses = new BoundedMap<string, readonly Missed[]>(64);
 
-/** Returns the numbers of blobs that a gap can miss, once the backlog between gaps has its long-run distribution. */
+/**
+ * Returns the distribution of the number of blobs that are missed in one gap between blocks. It assumes that the
+ * backlog has reached its steady state.
+ */
 function missedPerGap(perSlot: number, window: number, p: number): Missed[] {
   const gaps = gapsBetweenBlocks(p);
   const step = perSlot / STEPS;

@@ -42,7 +42,8 @@ export class Delivery extends WorkloadStage {
       // and decides which are final.
       depthOf: (message) => (channel.isConfirmed(message) ? 0 : undefined),
       finalDepth: Infinity,
-      // If only a node can compute an id, the parent of a message is unknown until the chain has the one before it.
+      // If only nodes can compute message ids, a message's parent id is unknown until the previous message is in the
+      // chain.
       ...(this.ctx.nodeKind.chain?.predictableMessageIds && this.ctx.plan.da
         ? { kind: "signed message" }
         : { kind: "built message", senderOf: () => channel }),

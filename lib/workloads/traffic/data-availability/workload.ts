@@ -8,8 +8,8 @@ import { type BlobLayout, Channel, channelIdOf } from "./channel.ts";
 import { Delivery } from "./delivery.ts";
 
 /**
- * Without predictable ids, the first blob is delayed by this many blocks, because a channel can't take one until its
- * inscription is in the chain.
+ * If message ids aren't predictable, the first blob is delayed by this many blocks. A channel then can't accept a blob
+ * until its opening inscription is in the chain.
  */
 const OPENING_BLOCKS = 3;
 

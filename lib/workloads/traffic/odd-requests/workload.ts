@@ -34,8 +34,8 @@ interface Numbered {
 }
 
 /**
- * Sends the listed edge-case requests, or without a list, every possible one before it repeats any. A node gets one
- * such request at a time, between two valid requests, so that a crash or hang can be attributed to that request.
+ * Sends the listed edge-case requests. Without a list, it sends every possible one before it repeats any. A node gets
+ * one such request at a time, between two valid requests, so that a crash or hang can be attributed to that request.
  */
 export class OddRequestsWorkload implements Workload {
   readonly name: string;
@@ -82,7 +82,7 @@ export class OddRequestsWorkload implements Workload {
     const requests = new Set(actions.map(({ route, field, oddity }) => `${route} ${field} ${oddity}`)).size;
     ctx.events.emit("requests.planned", { routes: this.#routes(ctx).length, requests });
     const material = materialFor(ctx, must(ctx.cluster.nodes()[0], "a node"));
-    // Set aside the requests that are known to crash a node now, because the run's duration may be over before their
+    // Some requests are known to crash a node. Set them aside now, because the run's duration may be over before their
     // turn comes.
     for (const [n, action] of actions.entries()) {
       const route = this.#routeOf(ctx, action);

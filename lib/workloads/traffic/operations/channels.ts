@@ -72,7 +72,10 @@ export const largeMessage: KindOfOperation = {
   },
 };
 
-/** Sends more bytes at once than a block holds. It signs all messages first, so that no block takes some early. */
+/**
+ * Sends more bytes at once than a block holds. It signs all messages before it sends any, so that no block can include
+ * some of them before the rest arrive.
+ */
 export const byteBurst: KindOfOperation = {
   needs: null,
   sizes: { bytes: { least: LEAST_BURST_BYTES, most: ({ messageBytes }) => messageBytes } },
@@ -135,7 +138,7 @@ export function signaturesOf({ random }: ActionRun, channel: Channel, type: Chan
   return all.slice(0, threshold).sort((a, b) => a.index - b.index);
 }
 
-/** Opens a channel with a message. Half of the channels then get other keys. */
+/** Opens a channel with a message. Half of the time, it then reconfigures the channel with new keys. */
 export async function openChannel(action: ActionRun, isConfigured = action.perhaps()): Promise<Channel> {
   const first = action.opening(8);
   await action.send("the first message of a channel", { acts: [first] });
@@ -209,8 +212,8 @@ export const sequencers: KindOfOperation = {
       const tx = await action.build(await action.paid({ acts: [{ ...next, signer }] }, note, action.unknownId()));
       offers.push({ tx, node: action.node.planned.name, takers: new Set<string>() });
     }
-    // Wait until the channel's configuration is included. In that same block, it would always be the first key's turn,
-    // so the other keys would never be tested.
+    // Wait until the channel's configuration is included. In the block that includes it, the turn always belongs to the
+    // first key, so the other keys would never be tested.
     await action.included();
     for (const { tx } of offers)
       action.record(tx.id, { role: "rival", what: "the message of one of several sequencers" });

@@ -42,7 +42,7 @@ export function drawOperations(
     const kind = nextKind();
     const flaw = kind === "wrong" && nextFlaw();
     // Send the invalid transaction after its valid copy only if nodes must refuse it at once. The valid copy spends the
-    // same note, so staying out of the chain would prove nothing.
+    // same note, so the invalid one's absence from the chain would prove nothing.
     const isAfter = flaw && oneIn(4) && FLAW_KINDS[flaw].mustRefuse;
     return {
       kind,

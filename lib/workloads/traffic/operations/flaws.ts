@@ -1,8 +1,8 @@
 import type { ChainFeature } from "../../../model/operations.ts";
 
 /**
- * The types of operation on a channel. To test a defect in each type, a run also sends a valid copy of each, and in
- * this order these copies don't invalidate each other.
+ * The types of operation on a channel. To test a flaw, a run also sends a valid copy of each type. The types are
+ * ordered so that these copies don't invalidate each other.
  */
 export const CHANNEL_ACTS = ["deposit", "withdraw", "move", "configure"] as const;
 export type ChannelAct = (typeof CHANNEL_ACTS)[number];
@@ -11,7 +11,10 @@ interface KindOfFlaw {
   readonly needs: ChainFeature | null;
   /** Text that completes "a transaction that ...". */
   readonly words: string;
-  /** Describes the valid transactions that are sent before the invalid one, because they alone may trigger a bug. */
+  /**
+   * Describes the valid transactions that are sent before the invalid one, because they may trigger a bug by
+   * themselves.
+   */
   readonly setUp?: string;
   /**
    * Set if a node can detect the defect without its ledger, and so must refuse the transaction on submission.

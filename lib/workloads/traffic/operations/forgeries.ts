@@ -144,7 +144,7 @@ const misproved =
 
 type Declaration = Extract<Act, { provider: unknown }>;
 
-/** Returns two valid declarations, but for their common ZK key. The wallet must not have declared before. */
+/** Returns two declarations that are each valid alone, but share a ZK key. The wallet must not have declared before. */
 async function declaring(action: ActionRun): Promise<readonly [Declaration, Declaration]> {
   if (action.wallet.hasDeclared) throw new Abandoned("the wallet has already declared a provider", "not-started");
   const notes = await ownNotes(action, 2, 2);
@@ -156,8 +156,9 @@ async function declaring(action: ActionRun): Promise<readonly [Declaration, Decl
 }
 
 /**
- * Builds invalid transactions with declarations. Each makes the declaration that its flaw needs, so it is invalid in
- * every state of the ledger. It has no valid twin, which would use up the wallet's only declaration.
+ * Builds invalid transactions with declarations. Each transaction contains the declaration that its flaw needs, so it
+ * is invalid in every state of the ledger. No valid copy is sent, because that would use up the wallet's only
+ * declaration.
  */
 const misdeclared =
   (spoil: (first: Declaration, second: Declaration, action: ActionRun) => Promise<Act[][]>): Forge =>
@@ -166,7 +167,7 @@ const misdeclared =
     return await Promise.all(wrongs.map((acts) => forgery(action, { acts }, null)));
   };
 
-/** Returns the key of another wallet that has no declaration, which would be a second flaw. */
+/** Returns the key of another wallet that has no declaration. An existing declaration would add a second flaw. */
 async function undeclaredKey({ ctx, node, others }: ActionRun): Promise<NotePublicKey> {
   const listed = (await node.client.declarations?.({ signal: ctx.signal })) ?? [];
   const free = others.find((key) => !listed.some(({ zkId }) => zkId === key));
@@ -202,7 +203,8 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     return await forgery(action, { inputs: [spent] }, ownInput(action));
   },
   "unknown-input": (action) => forgery(action, {}, {}, { ...action.note, id: action.unknownId() }),
-  // With fees, a transaction can have several transfers, so a second transfer pays for the one without inputs.
+  // On a chain with fees, a transaction can have several transfers. A second transfer then pays the fee for the one
+  // without inputs.
   async "no-inputs"(action) {
     if (!action.chain.features.includes("fees")) return bareTransfer(action, [], 1);
     const alone = (inputs: readonly OwnedNote[]) => ({ acts: [{ type: "transfer", inputs, outputs: [] } as const] });
@@ -272,7 +274,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
   "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
   "no-keys": configuring({ keys: [] }),
-  // The configuration sets no turns, so only its first key may ever write.
+  // The channel's configuration doesn't rotate between its keys, so only the first key may ever write.
   async "out-of-turn"(action) {
     const first = action.opening(8);
     await action.send("the first message of a channel", { acts: [first] });
@@ -282,9 +284,8 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     const by = (index: number) => ({ acts: [{ ...next, signer: must(signers[index], "a key") }] });
     return await forgery(action, by(1), by(0));
   },
-  // Test both a missing list of signatures and one signature too few, because they reach different code in the node.
-  // For a reconfiguration, one too few would meet the new threshold, but not the current one, which is the one that
-  // counts.
+  // Test both an empty list of signatures and one signature too few, because they reach different code in the node. In
+  // a reconfiguration, the shortened list meets the new threshold, but the node must apply the current one.
   async "too-few-signatures"(action, types) {
     const opened = await twoOfThree(action);
     return await inEach(action, opened, types, async (right) =>

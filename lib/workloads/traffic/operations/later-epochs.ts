@@ -8,9 +8,12 @@ import { Abandoned, type ActionRun } from "./action-run.ts";
 import type { KindOfOperation } from "./kind.ts";
 import { askForClaim, declare, gift, withoutClaim } from "./payments.ts";
 
-/** The locked note is the wallet's largest, so that the node's wallet needs it for a large payment. */
+/**
+ * The percentage of the wallet's money to lock. It makes the locked note the largest, so that the node's wallet needs
+ * that note for a large payment.
+ */
 const LOCKED_PERCENT = 70;
-/** A node is asked this often for a claim or a payment, because its wallet may be a moment behind its chain. */
+/** The number of attempts to get a claim or a payment from a node, whose wallet may briefly lag behind its chain. */
 const ATTEMPTS = 3;
 /** The number of blocks between two such requests. */
 const PAUSE_BLOCKS = 2;
@@ -76,7 +79,7 @@ async function fundWith(action: ActionRun, note: OwnedNote, isUnlockedAt: (tip: 
     if (!reply || "tx" in reply) return;
     await afterBlocks(action, PAUSE_BLOCKS);
   }
-  // The wallet reserves the notes of a payment, so it can fund the small one only once.
+  // Request the small payment only once, because the wallet then reserves its note and can't fund another.
   const small = await fund(1);
   if (!small || "refusal" in small || small.inputs.some(({ id }) => id === note.id)) return;
   for (let left = ATTEMPTS; left > 0; left--) {

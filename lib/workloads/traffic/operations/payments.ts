@@ -44,7 +44,7 @@ export const split: KindOfOperation = {
   },
 };
 
-/** Splits notes of this value off the wallet. */
+/** Creates `count` notes of this value from the wallet's money. */
 export async function ownNotes(action: ActionRun, count: number, value: number): Promise<OwnedNote[]> {
   const outputs = times(count, () => ({ value, pk: action.wallet.key }));
   const { tx } = await action.send(`a transfer with ${count + 1} outputs`, { outputs });
@@ -113,7 +113,7 @@ export const repeat: KindOfOperation = {
   },
 };
 
-/** Returns a note that can pay one plain transfer. */
+/** Returns the value that a note needs to pay for one plain transfer. */
 async function fare(action: ActionRun): Promise<number> {
   const { note } = action;
   return 1 + (await action.fee([{ type: "transfer", inputs: [note], outputs: [note] }]));
@@ -188,8 +188,8 @@ export const funded: KindOfOperation = {
 const RESERVED_BLOCKS = 7;
 
 /**
- * Keeps asking for further payments until the chain has the first one, and sends none of them. The node may put the
- * first into a block that it abandons later, and must not hand out that payment's notes again then.
+ * Keeps asking the node to fund further payments until the first payment is in the chain, but sends none of them. The
+ * node must not reuse the first payment's notes, even if it abandons a block that included that payment.
  */
 async function fundAgain(action: ActionRun, inputs: readonly OwnedNote[], finalBefore: number): Promise<void> {
   const { client, ctx, n, node, wallet } = action;
@@ -250,7 +250,10 @@ export function withoutClaim({ type, said }: Exclude<ClaimAnswer, { type: "accep
   return new Abandoned(`the node made no claim: ${said}`, type === "unread" ? "unknown" : "refused");
 }
 
-/** Locks a part of the wallet's money for a provider. Half of the actions with a seed then withdraw the declaration. */
+/**
+ * Locks a part of the wallet's money to declare a provider. If the action has a seed, it then withdraws the declaration
+ * half of the time.
+ */
 export const declaration: KindOfOperation = {
   needs: "declarations",
   sizes: {},

@@ -15,7 +15,10 @@ export interface PlainSender {
   readonly at: BoundNode;
   /** A key that nothing else uses. It also names the channel. */
   readonly signer: Signer;
-  /** Sends an operation, followed by a transfer that pays for it and for the outputs. Waits for a block with them. */
+  /**
+   * Sends a transaction with an operation and a transfer, which pays the fee and the outputs. Waits until a block
+   * includes the transaction.
+   */
   send(act: Act | null, outputs?: readonly Output[]): Promise<BuiltTx>;
 }
 
@@ -35,7 +38,10 @@ export const ACT_NAMES: Readonly<Record<Act["type"] | "fund", string>> = {
 /** Names a type of operation from a stored event. */
 export const actName = (act: string): string => ALL_NAMES[act] ?? act;
 
-/** Also names reward claims. They aren't probed, because a node has a reward only after an epoch. */
+/**
+ * The names of all types of operation, including reward claims. Claims aren't probed, because a node has a reward only
+ * after an epoch.
+ */
 const ALL_NAMES: Readonly<Record<string, string>> = { ...ACT_NAMES, claim: "a claim of a reward" };
 
 const VALUE = 100;

@@ -55,7 +55,8 @@ export class UnevenTurns {
   }
 
   /**
-   * Returns the nodes that a fault will stop, but late enough for an operation that begins now to prepare its inputs.
+   * Returns the nodes that a fault will soon stop. The fault must be far enough ahead that an operation which begins
+   * now can prepare its inputs first.
    */
   #restarting(): string[] {
     const { clock, nodeKind, plan, recorded = [] } = this.#ctx;

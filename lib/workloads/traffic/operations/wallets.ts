@@ -13,7 +13,10 @@ import { Outbox } from "./outbox.ts";
 import { PLAINEST } from "./plainest.ts";
 import { Probe, type Probed } from "./probe.ts";
 
-/** The limit on recorded requests. Nobody repeats more by hand, and a burst would bloat the event file. */
+/**
+ * The maximum number of requests to record. Nobody would repeat more of them by hand, and a burst would bloat the event
+ * file.
+ */
 const MOST_REQUESTS = 64;
 const MOST_CHARACTERS = 2 ** 19;
 

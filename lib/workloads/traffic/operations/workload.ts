@@ -145,7 +145,7 @@ export class OperationsWorkload implements Workload {
     return this.#repairing(ctx, () => allIncluded(ctx, "transaction", pending));
   }
 
-  /** Runs `main`. Meanwhile, each wallet sends again what gets lost. */
+  /** Runs `main`. Meanwhile, each wallet resends its lost transactions. */
   async #repairing(ctx: RunContext, main: (stage: WorkloadStage) => Promise<void>): Promise<void> {
     const done = new AbortController();
     // Don't copy the context: copying would read `ctx.$`, which opens a shell.

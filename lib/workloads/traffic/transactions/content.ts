@@ -17,7 +17,10 @@ export interface Forgery {
   readonly signed: SignedTx;
 }
 
-/** Returns a function that tells whether transaction `n` is invalid, with its kind and its own random values. */
+/**
+ * Returns a function that decides whether transaction `n` is invalid. That function returns the transaction's kind and
+ * random stream, or null if it is valid.
+ */
 export function invalidTurns({ invalid: { percent, kinds } }: TransactionsOptions, ctx: Pick<RunContext, "random">) {
   let forged = 0;
   return (n: number): { readonly kind: InvalidKind; readonly random: Random } | null => {

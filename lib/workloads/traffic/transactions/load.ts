@@ -86,7 +86,7 @@ export const REUSE_DEPTH_BLOCKS = 2;
 export const BUSY_BLOCKS = MEAN_INCLUSION_BLOCKS + REUSE_DEPTH_BLOCKS;
 
 /**
- * The number of wallets or channels needed for each transaction per block, if each can have only one transaction
+ * The number of wallets or channels needed to send one transaction per block, if each can have only one transaction
  * pending. Blocks arrive at random times, so there must be spares: with 6, one send in 400 finds none free.
  */
 export const SENDERS_PER_TX = 6;
@@ -114,7 +114,7 @@ export function countedMs(search: LimitSearch, rateMs: number, slotMs: number): 
   return samplesNeeded(search) * Math.max(slotMs, 1 / rateMs);
 }
 
-/** Returns the time to plan for the chain to include all pending transactions after a rate was tried. */
+/** Returns the time that a search allows after each rate for the chain to include all pending transactions. */
 export function drainMs({ withinMs }: LimitOptions, slotMs: number): number {
   return withinMs + USUAL_SLOTS * slotMs;
 }

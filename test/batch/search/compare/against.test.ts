@@ -36,7 +36,7 @@ import { variants } from "../../../support/repeats.ts";
 import { writeBuggy } from "../../../support/search.ts";
 import { openSearch } from "../../../support/search-session.ts";
 
-/** The runs outside the trials take this seed. With about one seed in 100, a node is unlucky enough to get a warning. */
+/** The runs outside the trials use this fixed seed, because about one seed in 100 gives a node a warning by chance. */
 const SMALL = scenario("small")
   .seed("1")
   .topologyWith((t) => t.networkFull().validators(3))

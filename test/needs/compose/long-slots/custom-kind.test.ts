@@ -28,7 +28,8 @@ test(
       assert.deepEqual([verdict, inventory.removed], ["passed", inventory.created]);
       const seen = readEvents(folder).flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
       assert.match(seen.join(), /^\d+ packets dropped by the kernel over 4 links$/);
-      // If a request to the cut member held up the other writes, its timeouts would count as a gap of the cluster.
+      // A request to the partitioned member must not block the other writes. Otherwise its timeouts would look like an
+      // outage of the whole cluster.
       const writes = readEvents(folder).flatMap((event) =>
         event.type === "observation" && event.by === "puts" ? [event.data as { n: number; why?: string }] : [],
       );

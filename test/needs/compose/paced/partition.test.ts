@@ -10,7 +10,7 @@ import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start
 import { undisturbed, unexplained } from "../../../support/undisturbed.ts";
 import { docker, projectOf, thingsInEngine } from "../engine-fixture.ts";
 
-/** Duration of the cut: half of the time to finality at k = 40, which is 20 slots of 250 ms. */
+/** Duration of the partition: 20 slots of 250 ms. That is half of the time to finality at k = 40. */
 const CUT_MS = 5_000;
 
 /**
@@ -150,7 +150,7 @@ test(
 
       const report = readReport(folder);
       assert.equal(report.verdict, "passed");
-      // Compare the last finalised height that each node reported with the highest one that any node had reported by
+      // Compare each node's last reported final height with the highest final height that any node had reported by
       // then.
       const views = events.filter((event) => event.type === "chain.view");
       for (const last of new Map(views.map((view) => [view.node, view])).values()) {

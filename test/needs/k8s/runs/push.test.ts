@@ -92,7 +92,10 @@ test("the image registry client logs in to a registry as Docker does, and explai
   await assert.rejects(pushWith({ auths: 1 }), /is not a valid Docker configuration/);
 });
 
-/** Starts a server that grants ada the scope that she asks for. Returns the settings of a registry that trusts it. */
+/**
+ * Starts a token server that grants the user `ada` any scope that she requests. Returns the settings for a registry
+ * that trusts this server.
+ */
 async function tokenServer(t: TestContext) {
   const cwd = scratch(t);
   execFileSync(

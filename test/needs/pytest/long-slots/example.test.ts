@@ -30,8 +30,8 @@ describe("the indexer's example", { concurrency: 2 }, () => {
     writeFileSync(file, readFileSync(file, "utf8").replace("        self._roll_back_to(block_id)\n", ""));
     const { code, stdout, stderr } = await pytest(t, cwd, "-k", "reorganisation");
     assert.equal(code, 1, stdout + stderr);
-    // Expect the failure that only the forced reorganisation causes: Bob keeps money that he has lost. A natural fork
-    // could merely count a payment twice.
+    // Expect the failure that only the forced reorganisation causes: Bob's balance still includes a reverted payment. A
+    // natural fork could only make a payment count twice.
     assert.match(stdout, /^E +assert \([1-9]\d*, \d+\) == \(0, 30\)/m);
   });
 });

@@ -29,7 +29,7 @@ export function nodeOf(version: string): string {
   mkdirSync(kept, { recursive: true });
   const lab = mkdtempSync(join(kept, ".fetch-"));
   try {
-    // `npm install` takes twice as long.
+    // Use `npm pack`, because `npm install` takes twice as long.
     const args = ["pack", `${NODE_PACKAGE}@${version}`, "--loglevel=error", ...QUIETLY];
     const archive = execFileSync("npm", args, { cwd: lab, encoding: "utf8", stdio: "pipe" }).trim();
     execFileSync("tar", ["-xzf", archive, "--no-same-owner", "package/bin/node"], { cwd: lab });
@@ -40,7 +40,10 @@ export function nodeOf(version: string): string {
   return node;
 }
 
-/** Returns the variables of a user who has this Node. They include npm's settings, and none of the program's. */
+/**
+ * Returns the environment of a user who has this Node on the PATH. It keeps npm's settings and drops those of
+ * nomos-run.
+ */
 export function userWith(node: string, folder: string): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(([name]) => !/^(NOMOS_|LOGOS_|NODE_TEST|NODE_OPTIONS)/.test(name));
   const own = { PATH: `${dirname(node)}:${process.env.PATH}`, XDG_CACHE_HOME: join(folder, "cache") };

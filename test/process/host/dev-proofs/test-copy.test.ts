@@ -206,7 +206,7 @@ test("a test copy that was modified in the cache is made and verified again", as
   for (const changed of [file, Buffer.from(whole).fill(0, 4_096)]) {
     const path = await use();
     writeFileSync(path, changed);
-    // Two quick writes may get the same time.
+    // Set the modification time explicitly, because two quick writes may get the same timestamp.
     utimesSync(path, checks, checks);
     assert.ok(readFileSync(await use()).equals(whole));
   }

@@ -20,7 +20,10 @@ import { SLOW } from "../../../support/marks.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 const HOUR_MS = 3_600_000;
-/** The time limit of all tests together, so that a single wait of this length fails them unless it is skipped. */
+/**
+ * The length of a test's wait. It equals the time limit of all tests together, so they time out unless the fast clock
+ * skips the wait.
+ */
 const WAIT_S = 600;
 const WAIT_MS = WAIT_S * 1_000;
 /** The fast clock starts a year ahead, so that a test can't mistake the real time for the fast clock's time. */
@@ -107,7 +110,9 @@ function defineTests(waitFlags: readonly string[]): void {
     test(`the fast clock waits for a new process whose parent has already ended: ${way}`, async () =>
       within(await timeOf(way, WAIT_S), WAIT_MS, WAIT_MS + 1_000));
 
-  /** Asserts that the clock doesn't jump, which means that it is never ahead of real time. Returns the real ms. */
+  /**
+   * Asserts that the fast clock doesn't jump, so it never gets ahead of real time. Returns the elapsed real time in ms.
+   */
   async function withoutJump(way: string, seconds: number): Promise<number> {
     const began = performance.now();
     const ms = await timeOf(way, seconds);

@@ -126,7 +126,7 @@ test("failures that always occur in the same trials merge before shrinking, and 
   assert.match(read("index.md"), /keep-up-a/);
 });
 
-test("a failure that was merged into a finding is shrunk separately if the finding's main failure doesn't recur, or if the shrunk scenario no longer shows both", async (t) => {
+test("a merged failure is shrunk separately if its finding's main failure doesn't recur, or if the shrunk scenario no longer shows both failures", async (t) => {
   const both = [failure("a"), failure("b")];
   const shrinksAway = (document: WrittenDocument) =>
     has(document, "kill") ? both.slice(0, has(document, "pause") ? 2 : 1) : [];
@@ -153,7 +153,7 @@ test("a merged finding gets the worst severity of its failures, and a security b
   assert.deepEqual(await joined(failure("theft", { rule: "value-created" })), [["theft", "money"]]);
 });
 
-test("a failure doesn't follow another failure into a merged finding if that finding's shrunk scenario doesn't show it", async (t) => {
+test("a failure stays a separate finding if the shrunk scenario doesn't show it, even if a failure that accompanied it is merged", async (t) => {
   const { findings, names } = await search(t);
   const all = [failure("panic", { role: "crash" }), ERROR, failure("a")];
   findings.add(ran([]), 1);
@@ -274,13 +274,13 @@ test("a symptom with a different error becomes a separate finding if its trial l
   assert.equal(names().length, 2, "a trial that has the fault may show the same bug");
 });
 
-/** Returns a failure that comes after the pause and the restart of a scenario, whichever of them it has. */
+/** Returns a failure whose triggers are the faults that the scenario still has. */
 function lagIn(document: WrittenDocument): Failure {
   const triggers = faultsOf(document).map(({ kind }) => ({ name: `a ${kind}`, of: "node" }) as const);
   return failure("lag", { title: "a node lags", story: { triggers, timeline: [], isAfterRestart: false } });
 }
 
-test("a finding's title names a trigger only once shrinking shows that it is needed, and until a run does without it", async (t) => {
+test("a finding's title names a trigger only after shrinking shows that the trigger is needed, and drops it once a run fails without it", async (t) => {
   const { findings, finish, read } = await search(t);
   const title = () => read("lags.md").split("\n")[0];
   const first = ran([lagIn(written.document)]);
@@ -293,7 +293,7 @@ test("a finding's title names a trigger only once shrinking shows that it is nee
   assert.equal(title(), "# A node lags");
 });
 
-test("a finding's page gives the rate and the symptoms that a comparison has found, but no private ones", async (t) => {
+test("a finding's page shows the failure rate and the symptoms from a comparison, but omits private symptoms", async (t) => {
   const { findings, read } = await search(t);
   findings.add(ran([lagIn(written.document)]), 1);
   const symptoms = [{ line: "`lead error`" }, { line: "`secret`", isPrivate: true }];

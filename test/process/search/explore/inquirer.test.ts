@@ -31,7 +31,7 @@ async function concluded(t: TestContext, expectation: string, role: Role, leads:
   return conclusion?.bug ?? conclusion?.state;
 }
 
-test("a search attributes an anomaly to a new finding of the same check, or to a finding that disturbs the anomaly's rerun", async (t) => {
+test("a search attributes an anomaly to a new finding of the same check, or to a finding whose symptom recurs together with the anomaly", async (t) => {
   assert.equal(await concluded(t, "ledger", "proof", []), "ledger");
   assert.equal(await concluded(t, "keep-up", "symptom", [lead]), "keep-up");
 });

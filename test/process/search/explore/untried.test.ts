@@ -41,7 +41,7 @@ test("a search skips a theme that the build turns out not to support, and doesn'
   assert.deepEqual([line(), exploreResult(search).leftOut], ["no failure in 1 trial", { "bad-time": "no clock" }]);
 });
 
-test("a search passes a build that only words its log differently, but not one that behaves differently", async (t) => {
+test("a search passes a build that differs only in the wording of its log, but not a build that behaves differently", async (t) => {
   const verdictWith = async (name: string) =>
     exploreResult((await lineOf(t, { trials: 1, differences: { [name]: "how" } })).search).verdict;
   assert.equal(await verdictWith("the log line for a node's own block"), "passed");

@@ -109,7 +109,7 @@ const PLANS: Readonly<Record<string, Plan>> = {
     if (after === undefined) return send(request, response, body);
     response.writeHead(403, { "retry-after": after, date: new Date(now).toUTCString() }).end();
   },
-  /** GitHub's limit for an hour. */
+  /** Imitates GitHub's answer when the hourly rate limit is used up. */
   exhausted: (_, response) => void response.writeHead(403, { "x-ratelimit-remaining": "0" }).end(),
   redirect: (request, response) => {
     response.writeHead(302, { location: (request.url ?? "").replace("/redirect/", "/good/") }).end();

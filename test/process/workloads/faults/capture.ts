@@ -36,7 +36,7 @@ export interface WireFrame {
   readonly type: number;
 }
 
-/** Captured traffic between nodes: every segment of connections with two known ends, and the frames in them. */
+/** Captured traffic between nodes: the TCP segments and their frames. It omits connections with an unidentified end. */
 export interface Seen {
   readonly segments: readonly {
     readonly t: number;

@@ -107,7 +107,7 @@ test("the embedded node exits with code 64 and names the field if its configurat
   assert.match(node.err, /^NR-NODE-CONFIG node\.json: invalid JSON: /);
 });
 
-test("the embedded node exits with code 70 and leaves the store untouched if it belongs to another node", async (t) => {
+test("the embedded node exits with code 70 if its store belongs to another node, and leaves the store untouched", async (t) => {
   const network = await layOut(t, { validators: 2 });
   const [node, other] = network.nodes as [TestNode, TestNode];
   node.start();

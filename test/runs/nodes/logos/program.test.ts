@@ -26,7 +26,7 @@ function find(path: string | undefined, { version, env = {}, clock }: Setting = 
   return findProgram({ path, version, image: undefined }, env, clock);
 }
 
-/** Asserts that the search fails with this `CODE message | hint`. */
+/** Asserts that the program lookup fails with this error, written as `CODE message | hint`. */
 async function refuses(search: Promise<LogosProgram>, text: string): Promise<void> {
   await assert.rejects(search, (error) => {
     assert.ok(error instanceof CodedError, String(error));
@@ -226,7 +226,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.equal((await find(like("0.3.5-rc.2", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.0.0", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
     assert.equal((await find(like("0.4.1", "0.3.1"), { version: "0.3.1" })).treatedAs, "0.3.1");
-    // The excuses for known bugs end with this release.
+    // `treatedAs` must be set here too, because known bugs are excused only up to this release.
     assert.equal((await find(like("0.0.0", "0.4.0-rc.2"), { version: "0.4.0-rc.2" })).treatedAs, "0.4.0-rc.2");
   });
 

@@ -40,7 +40,7 @@ test("a patch that the logos program refuses is traced to its node and key", asy
   ]);
 });
 
-test("a patch that the nomos program refuses is reported for every node that has it, without the sample file's line", async (t) => {
+test("a patch that the nomos program refuses is reported for every node that has the patch, without the line number in the generated file", async (t) => {
   const path = join(scratch(t), "nomos-node");
   const script = `#!/bin/sh
 [ "$1" = --version ] && echo nomos-node 0.1.0 && exit

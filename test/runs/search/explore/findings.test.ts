@@ -111,7 +111,7 @@ test("a finding's saved run keeps the state of the node at fault, and of all nod
   assert.deepEqual(keptAfter("agreement"), [true, true, true]);
 });
 
-test("if a saved scenario shows a second bug, that bug gets a new file only if its own saved scenario no longer fails", async (t) => {
+test("a second bug that appears in another bug's saved scenario gets a new file only if the second bug's own scenario no longer fails", async (t) => {
   const filesAfter = async (own: string[]) => {
     const { memory, addSaved, files } = await secondSearch(t);
     memory.addFinding("a.scenario.ts", "logs", true);
@@ -234,7 +234,7 @@ for (const [what, own, other, text] of [
   ["comparison", indexer("balance < limit"), indexer("balance > limit"), /balance > limit/],
   ["source line", unwraps(5, "Io(DiskFull)"), unwraps(5, "Corrupt(BadChecksum)"), /BadChecksum/],
 ] as const) {
-  test(`another message of one ${what} is on the finding's page, and the finding's mark doesn't cover it`, async (t) => {
+  test(`a finding's page lists a different message from the same ${what}, but the finding's .fail mark doesn't cover that message`, async (t) => {
     const { begin, read } = await searches(t);
     const first = begin();
     first.add(own, 1);
@@ -254,7 +254,7 @@ for (const [what, own, other, text] of [
   });
 }
 
-test("a mark covers a custom check's message with other numbers, ids and nodes", async (t) => {
+test("a .fail mark still covers a custom check's message if only its numbers, ids and node names differ", async (t) => {
   const { begin } = await searches(t);
   const [first, own] = [begin(), indexer("validator-0: 1 block is missing after deadbeefcafe")];
   first.add(own, 1);
@@ -269,7 +269,7 @@ test("a finding's page has both panics that one run shows at one source line", a
   assert.match(read(`${onlyName(findings)}.md`), /DiskFull.*## Other messages.*BadChecksum/s);
 });
 
-test("a mark follows an unwrap to another line only if the message names the same error", async (t) => {
+test("a .fail mark still covers an unwrap() panic that has moved to another line, but only if the message names the same error", async (t) => {
   const findingsAfter = async (before: string, after: string) => {
     const { begin } = await searches(t);
     const first = begin();
@@ -288,7 +288,7 @@ test("colour codes in a check's summary stay out of the finding's title and file
   assert.match(read("check-indexer-fails-index-lost.md"), /^# .*fails with "index lost"\n/);
 });
 
-test("the index lists a bug that only a comparison has confirmed, and its lead is no longer open", async (t) => {
+test("the index lists a bug that only a comparison has confirmed, and no longer shows the bug's anomaly as open", async (t) => {
   const { begin, read, saved } = await searches(t);
   const findings = begin();
   mkdirSync(saved, { recursive: true });
@@ -357,7 +357,7 @@ test("a finding's page takes its description and severity from one run, and only
   assert.doesNotMatch(read("ledger.md"), /validator-7|private/);
 });
 
-test('a finding that an earlier version saved as "without a restart" stays separate from the same bug\'s finding with a restart, which is marked .fail', async (t) => {
+test('a finding that an earlier version saved as "without a restart" stays separate from a .fail-marked finding of the same bug that needs a restart', async (t) => {
   const { begin, saved } = await searches(t);
   const restarted = afterRestart("ledger", 6_000);
   begin().add(failing("1", [restarted], RESTARTING), 1);
@@ -453,7 +453,7 @@ test("a bug marked with .fail isn't listed as gone if a trial shows it after its
 
 const CRASH = failure("no-unexpected-exit", { role: "crash", atMs: 40_000 });
 
-test("an expected-failure mark (.fail) doesn't hide one of its bug's known symptoms if that occurs much later on another node", async (t) => {
+test("an expected-failure mark (.fail) doesn't hide a known symptom of its bug if the symptom occurs much later on another node", async (t) => {
   const { begin } = await searches(t);
   const lead = afterRestart("ledger", 6_000);
   begin().add(failing("1", [lead, afterRestart("logs", 6_500)]), 1);
@@ -478,7 +478,7 @@ test("findings that an earlier version merged stay merged, and the page keeps th
   assert.deepEqual(second.mainFailures(failing("2", [CRASH, elsewhere])), [CRASH, elsewhere]);
 });
 
-test("shrinking doesn't conclude that a removed part is necessary from a run that another failure ended early", () => {
+test("shrinking doesn't treat a removed part as necessary if another failure cut short the run without that part", () => {
   const experiments = new Experiments(afterRestart("ledger", 6_000));
   const { run, ...cut } = failing("calm", ["agreement"]);
   experiments.add({ ...cut, ...(run && { run: { ...run, coverage: { ...run.coverage, isCut: true } } }) });
@@ -510,7 +510,7 @@ test("a saved bug is renamed after the node's error message only if its old name
   assert.deepEqual(bugs(), ['the answer 500 "closed"']);
 });
 
-test("a saved finding gets its failure's current name if its stored name quotes no log warning, or one that now counts as routine", async (t) => {
+test("a saved finding takes its failure's current name if the stored name quotes no log warning, or quotes a warning that now counts as routine", async (t) => {
   const { saved, ...search } = await secondSearch(t);
   const stuck = failing("old", [
     failure("late", { identity: { kind: "symptom", ofNode: { isAstray: false, warning: "loop" } } }),

@@ -10,7 +10,10 @@ import { network } from "./fixture.ts";
 const net = network("conservation", 2, 4);
 const TOTAL = totalValue(net.state);
 
-/** An attempted transfer: the signer, the notes from the pool, how their sum is split, and the amount added to it. */
+/**
+ * An attempted transfer: the signer, the input notes from the pool, the receivers, and the amount by which the outputs
+ * exceed the inputs.
+ */
 interface Attempt {
   /** Chooses among the signer's unspent notes instead of all notes. */
   readonly honest: boolean;

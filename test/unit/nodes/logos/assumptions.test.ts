@@ -82,7 +82,7 @@ test("an interrupt aborts the node request that doctor is waiting for", async ()
   assert.deepEqual(aborted, [true]);
 });
 
-test("doctor reports a line about a node's own block that doesn't say how many transactions were removed", async () => {
+test("doctor reports it if the log line for a node's own block lacks the number of removed transactions", async () => {
   const { try: check } = must(
     OF_PROCESS.find(({ name }) => name === "the log line for a node's own block"),
     "the assumption",

@@ -45,7 +45,7 @@ test("the test helpers compute the same entropy for a recorded block as the real
   assert.equal(entropyOf(31, note, secret), "6ba92f00bb58fdce982e048afb662188a42dd410b7df98bd2ff32fab60ec831e");
 });
 
-test("a block's header shows which node's stake or fee note won the slot, and any node may be the leader if a wallet's note won", () => {
+test("a block's header identifies the leader if a node's stake or fee note won the slot, but not if a wallet's note won", () => {
   const { keysOf, wallet, wonBy } = network();
   assert.deepEqual([wonBy(keysOf(B).stake), wonBy(keysOf(C).fees), wonBy(wallet)], [[B], [C], NODES]);
 });

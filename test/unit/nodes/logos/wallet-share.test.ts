@@ -24,7 +24,7 @@ test("a plan is refused if its wallets outweigh even the largest allowed stakes"
   assert.throws(() => planned(2e10), /weigh over 10 % of the stake/);
 });
 
-test("a snapshot with rich wallets keeps its saved stakes, whether or not they were raised", () => {
+test("a run from a snapshot with rich wallets keeps the saved stakes, whether or not planning had scaled them up", () => {
   const { wallets } = planned(1e8);
   for (const saved of [planned(1e6), planned(1e8)]) {
     const manifest = { nodeKind: "logos", version: "0.3.6", network: networkOfPlan({ ...saved, wallets }) } as Manifest;

@@ -185,7 +185,7 @@ test("the last value of a key is read from a node's write-ahead log, even if the
   assert.equal(lastWritten(log, "other"), undefined);
 });
 
-test("a Gherkin scenario keeps its title, tags, lines and requirements, and an example inherits its outline's", () => {
+test("a Gherkin scenario keeps its title, tags, lines and requirements, and an example inherits them from its outline", () => {
   const text = `@a
 Feature: F
   @b(1,2)

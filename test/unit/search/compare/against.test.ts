@@ -97,7 +97,7 @@ test("an inconclusive comparison says how often each build has shown an undecide
   const open: Entry = { state: "undecided", name: "finding a", title: "A node exits", evidence, page: "exits.md" };
   const textsWith = (...entries: Entry[]) => briefRows(outcomeWith(entries)).flatMap(([, text]) => text || []);
   assert.deepEqual(textsWith(open), ["A node exits", evidence, "exits.md"]);
-  // New bugs need the room on the screen.
+  // If there are new bugs, an undecided bug shows only its title, to leave them room on the screen.
   assert.deepEqual(textsWith(open, { state: "new", name: "finding b" }), ["A node exits"]);
 });
 

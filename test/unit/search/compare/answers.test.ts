@@ -39,7 +39,7 @@ test("the title of a differing list counts its items, and quotes no JSON", () =>
   assert.deepEqual(titleOf([block(1)], [block(2)]), ["GET /x gives other items"]);
 });
 
-test("a wallet may choose another note to fund a payment, but may not take another fee", () => {
+test("the wallets of two builds may fund a payment with different notes, but must pay the same fee", () => {
   const route = LOGOS_SAMPLES.find(({ path }) => path === "/wallet/fund");
   const funded = (note: number, fee: number) => {
     const change = { value: Number(PROBE_WALLET.notes[note]) - fee };
@@ -49,7 +49,7 @@ test("a wallet may choose another note to fund a payment, but may not take anoth
   assert.equal(mismatches(funded(0, 800), funded(7, 801), route).length, 1);
 });
 
-test("a wallet that funds a payment with no note, or with one note twice, differs", () => {
+test("a wallet that funds a payment with no note, or with one note twice, counts as a mismatch between builds", () => {
   const route = LOGOS_SAMPLES.find(({ path }) => path === "/wallet/fund");
   const funded = (inputs: unknown) => answer({ funded_tx: { ops: [{ opcode: 0, payload: { inputs } }] } });
   for (const inputs of [[], ["b", "b"], null]) assert.equal(mismatches(funded(["a"]), funded(inputs), route).length, 1);

@@ -23,7 +23,10 @@ function listed(outcome: Outcome, ...states: (keyof ReturnType<typeof entriesOf>
   return entries.map((entry) => [entry, ...symptomsOf(entry, outcome)].map(({ name }) => name));
 }
 
-/** Returns a script in which every run of one trial's scenario shows these symptoms, except on the old build alone. */
+/**
+ * Returns a script in which every run of one trial's scenario shows these symptoms, unless the run uses only the old
+ * build.
+ */
 const steady =
   (shown: readonly Shown[], trial = "2"): Script =>
   ({ scenario, side }) =>
@@ -186,7 +189,7 @@ test("chain splits that an old bug explains in four scenarios don't excuse a spl
 /** The chains part after a minute, when an old node refuses a block. */
 const FORK: Traces = { astray: { atMs: 60_000 }, error: { atMs: 60_100, stem: "the signature is wrong" } };
 
-test("an error that follows a chain split is its evidence, even if another trial has logged that error once", async () => {
+test("an error that follows a chain split is grouped with the split, but stays an open lead if another trial has logged it once", async () => {
   let others = 0;
   const script: Script = ({ scenario, side }) => {
     if (side !== "mixed") return [];
@@ -202,7 +205,7 @@ test("an error that follows a chain split is its evidence, even if another trial
   assert.equal(newBugsOf(alone)[0]?.reason, "a node of the old build logged: the signature is wrong");
 });
 
-test("an error from before a chain split isn't quoted as its reason, and accepting the split doesn't accept it", async () => {
+test("an error from before a chain split isn't quoted as the split's reason, and accepting the split doesn't accept the error", async () => {
   const script: Script = ({ scenario, side }) =>
     scenario === "1" && side === "mixed" ? ["split", "astray", "error"] : [];
   const traces = { ...FORK, error: { atMs: 10_000, stem: "the peer is odd" } };
@@ -214,7 +217,10 @@ test("an error from before a chain split isn't quoted as its reason, and accepti
   );
 });
 
-/** The second trial splits the builds. The new build breaks the rule there, and without a split in `alsoIn`. */
+/**
+ * In the second trial, the new build breaks the rule and the builds' chains split. In the trial `alsoIn`, it breaks the
+ * rule without a split.
+ */
 const splitWithRule =
   (alsoIn?: string): Script =>
   ({ scenario, side }) => {
@@ -222,7 +228,7 @@ const splitWithRule =
     return side === "mixed" && scenario === "2" ? ["split", "astray", "rule", "error"] : ["rule"];
   };
 
-test("a chain split is one entry with the invalid transaction at which the chains part, until that bug is accepted", async () => {
+test("a chain split is grouped with the invalid transaction at which the chains diverge, until that transaction's bug is accepted", async () => {
   const traces = { ...FORK, rule: { rule: "wrong-included", atMs: 60_000, title: "a block is invalid" } };
   const { outcome, runs } = await compared(splitWithRule("4"), { traces });
   assert.deepEqual(listed(outcome, "new", "undecided"), [[NAMES.rule, "mixed network", NAMES.astray, NAMES.error]]);
@@ -242,7 +248,7 @@ test("a chain split is one entry with the invalid transaction at which the chain
   assert.equal(entriesOf(accepting).new[0]?.isPrivate, true, "the split's scenario reveals its cause");
 });
 
-test("a failed test of a mixed network is one entry with the invalid transaction at which its chains part", async () => {
+test("a failed test of a mixed network is grouped with the invalid transaction at which the chains diverge", async () => {
   for (const way of ["mixed network", "mixed network across epochs"]) {
     const listedIfAt = async (atMs: number) => {
       const script: Script = ({ scenario, side }) => {
@@ -257,7 +263,7 @@ test("a failed test of a mixed network is one entry with the invalid transaction
   }
 });
 
-test("a chain split is one entry with any other broken rule only if both always come together, and the rule comes first", async () => {
+test("a chain split is grouped with any other rule violation only if the two always occur together and the violation comes first", async () => {
   const headsOf = async (atMs: number, alsoIn?: string) => {
     const { outcome } = await compared(splitWithRule(alsoIn), { traces: { ...FORK, rule: { atMs } } });
     return listed(outcome, "new", "undecided").map(([head]) => head);
@@ -293,7 +299,7 @@ async function rerunsInFirstRound(once: Shown): Promise<number> {
   return firstRound.filter(({ scenario }) => scenario === "mixed network").length - 1;
 }
 
-test("the reruns of a bug from the table of known bugs wait for the first round of trials", async () => {
+test("a comparison reruns a listed known bug only after its first round of trials", async () => {
   assert.equal(await rerunsInFirstRound("known"), 0);
   assert.ok((await rerunsInFirstRound("rule")) > 0);
 });

@@ -246,7 +246,7 @@ function failingAt(node: string, role: Role, more: Trace = {}): Trial {
   return { ...trial, failures, run: { ...run, observed } } as unknown as Trial;
 }
 
-test("a rare crash of an old node in a mixed network is presumed old once three repeats lack it", () => {
+test("a rare crash of an old node in a mixed network is presumed to be an old bug once three reruns don't show it", () => {
   const ask = (first: () => Trial) => asking(first, { side: "mixed", isTrial: true });
   const ofOldNode = () => failingAt("validator-1", "crash");
   const early = ask(ofOldNode);
@@ -265,7 +265,8 @@ test("a rare crash of an old node in a mixed network is presumed old once three 
   provoked.decide((side) => (side === "mixed" && ++repeats > 2 ? ofOldNode() : clean()));
   assert.equal(provoked.question.state, "new");
 
-  // A broken rule can name the node that has shown a bad block, and a delay can name the victim.
+  // The named node needn't be the culprit: a rule violation can name the node that reported a bad block, and a delay
+  // can name the victim.
   for (const [node, role] of [
     ["validator-0", "crash"],
     ["validator-1", "proof"],
@@ -546,7 +547,7 @@ test(
   },
 );
 
-test("an undecided test of compatibility says what it needs", () => {
+test("an undecided compatibility test says what it needs to reach a result", () => {
   const scenarios = { mixed: () => null, acrossEpochs: () => null, upgradeWithBlend: () => null, hasOneNode: true };
   const upgradeOfAll = (back: boolean) => scenarioNamed(back ? "rollback" : "upgrade");
   const ways = new Compatibility({ ...scenarios, upgradeOfAll }, results(), () => false, true);

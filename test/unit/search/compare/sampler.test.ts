@@ -80,7 +80,7 @@ test("a route that only the old build answers is a disagreement, and the other r
   }
 });
 
-test("a mismatch between builds isn't cleared by a second round of requests that lacks the old node", async () => {
+test("a mismatch between builds isn't cleared by a second round of requests in which the old node's responses are discarded", async () => {
   // After each round of requests, the old node reports a different tip once, so that the comparison has to discard its
   // responses.
   let lags = false;
@@ -187,7 +187,7 @@ test("a comparison disconnects enough stream clients to reveal a node that leaks
   );
 });
 
-test("on a route whose status depends on the node's state, a build may refuse some requests, but not all that the other accepts", async () => {
+test("on a route whose status depends on the node's state, a build may refuse some of the requests that the other build accepts, but not all", async () => {
   const refusing =
     (every: number): Change =>
     (client, clockOf) => {

@@ -35,7 +35,7 @@ function trialWith(errors: typeof ERRORS): Trial {
   } as unknown as Trial;
 }
 
-test("a split begins with the first block that differs, whenever the trouble of its nodes is dated", () => {
+test("a chain split begins at the first block that differs, whatever time is recorded for the nodes' failures", () => {
   const trial = trialWith(ERRORS);
   const others = observationsOf(trial).filter((one) => !followsSplit(trial, one));
   assert.deepEqual(
@@ -47,7 +47,7 @@ test("a split begins with the first block that differs, whenever the trouble of 
   );
 });
 
-test("a split's reason is the first error since then that only one build logs, and that the old build alone lacks", () => {
+test("a chain split's reason is the first later error that only one build logs, ignoring errors that runs of only the old build log too", () => {
   const trial = trialWith(ERRORS);
   assert.deepEqual(refusalIn(trial, []), { said: "Failed to process block: InvalidSignature", saidBy: "old" });
   assert.equal(refusalIn(trial, [trialWith(ERRORS.slice(0, -1))]).said, "Start block not found");

@@ -114,29 +114,29 @@ test("all rules about one stream count as rules about its route", () => {
   assert.deepEqual(groupsOf([["stream gap", "stream line"], ["stream gap"]]), { "stream line": "stream gap" });
 });
 
-test("a rule that most scenarios break explains only the errors that come in half of them", () => {
+test("a rule violation that most scenarios show explains only errors that occur in at least half of those scenarios", () => {
   const both: Shown[] = ["rule", "error"];
   assert.deepEqual(groupsOf([both, both, ["rule", "delay"], ["rule"]]), { error: "rule" });
 });
 
-test("a differing answer joins the bug that a broken rule about its route is a symptom of", () => {
+test("a response mismatch is grouped with the same bug as a rule violation on its route", () => {
   const rules: Shown[] = ["contradiction", "stream rule"];
   const groups = groupsOf([[...rules, "height", "stream line"], rules, ...CALM]);
   assert.deepEqual(groups, { "stream rule": "contradiction", height: "contradiction", "stream line": "contradiction" });
 });
 
-test("a list with another length and the same list with other items are one bug, whichever runs show them", () => {
+test("mismatches in a list's length and in its items are one bug, whichever runs show them", () => {
   assert.deepEqual(groupsOf([["length"], ["item"], ["tip"]]), { item: "length" });
 });
 
-test("answers that change with the last final block are one bug with it, until a run shows one of them alone", () => {
+test("a response mismatch that depends on the last final block is grouped with a mismatch in that block, until a run shows it alone", () => {
   const all: Shown[] = ["final field", "final list", "last final"];
   const groups = groupsOf([all, ["last final", "final list"], ["last final", "block field"]]);
   assert.deepEqual(groups, { "final field": "last final", "final list": "last final" });
   assert.deepEqual(groupsOf([all, ["last final"], ["final list"]]), { "final field": "last final" });
 });
 
-test("another last final block belongs to the broken rule about its depth, which needs a longer run to show", () => {
+test("a mismatch in the last final block is grouped with a violation of the finality depth, even if a shorter run shows only the mismatch", () => {
   const groups = groupsOf([["final list", "last final", "final depth"], ["last final"]]);
   assert.deepEqual(groups, { "last final": "final depth", "final list": "final depth" });
 });

@@ -187,7 +187,10 @@ test("a usual error counts as reworded if only its details have other words, unl
   assert.equal(isRewordedIn(lacking("TxHashPrefix([1, 2])"), [lacking("Prefix(0x0102)")]), true);
 });
 
-/** Returns the entries of a comparison that has made these runs. A run may name another scenario than the usual one. */
+/**
+ * Returns the entries of a comparison that has made these runs. Each run uses `SCENARIO` unless it names another
+ * scenario.
+ */
 function entriesAfter(...runs: (readonly [Side, Trial, Scenario?])[]) {
   const resultsOf = ({ id }: Scenario, wanted: Side) =>
     runs.flatMap(([side, trial, scenario = SCENARIO]) => (side === wanted && scenario.id === id ? trial : []));
@@ -204,7 +207,7 @@ const withErrors = (...errors: readonly LoggedError[]): Trial => ({
   leads: errors.flatMap(({ stem, isKnown }) => (isKnown ? [] : (logging(stem).lead ?? []))),
 });
 
-test("the entry for reworded errors quotes every text with its build, also a usual error that raises no question", () => {
+test("the entry for reworded errors quotes every text with its build, including a routine error that isn't investigated", () => {
   const modules = ["a", "b", "c"];
   const errors = modules.flatMap((one) => [old(`${one} is slow`, one), mine(`${one} is corrupt`, one)]);
   const usual = [{ ...old("no peer", "d"), isKnown: true as const }, mine("bad key", "d")];
@@ -219,7 +222,7 @@ test("the entry for reworded errors quotes every text with its build, also a usu
   ]);
 });
 
-test("an error that only the old nodes of a mixed network log isn't listed as one of both builds", () => {
+test("an error that only the old nodes of a mixed network log isn't listed as occurring in both builds", () => {
   const statesOf = (...errors: LoggedError[]) =>
     entriesAfter(["old", withErrors(old("no flush"))], ["mixed", withErrors(...errors)]).map(({ state }) => state);
   assert.deepEqual(statesOf(old("no flush")), ["unconfirmed"]);
@@ -234,7 +237,7 @@ const panicking = (messages: readonly string[], location = "a.rs:1:2", trace: Sc
   })),
 });
 
-test("a panic that the old build has at the same place in other words is a bug of both builds", () => {
+test("a panic counts as a bug of both builds if the old build panics at the same place with a different message", () => {
   const [before, after] = ["the queue is closed", "the channel was dropped"];
   const entries = entriesAfter(
     ["old", panicking([before])],
@@ -250,7 +253,7 @@ test("a panic that the old build has at the same place in other words is a bug o
   assert.doesNotMatch(entries[1]?.what ?? "", /queue|channel/, "a public entry quotes no panic");
 });
 
-test("the new build's panic counts as the old build's, reworded, only if nothing suggests another cause", () => {
+test("the new build's panic counts as a rewording of the old build's panic only if nothing suggests another cause", () => {
   const isExcused = (before: Trial, after: Trial, ...more: Parameters<typeof entriesAfter>) =>
     entriesAfter(["new", after], ["old", before], ...more).some(
       ({ name, state }) => state === "in both" && after.failures.some((one) => nameOf(findingOf(one)) === name),

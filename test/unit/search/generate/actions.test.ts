@@ -144,7 +144,7 @@ test("outside the simulation, shrinking a crash first tries one action of each t
   assert.ok(Number(first?.durationMs) < 40_000, String(first?.durationMs));
 });
 
-test("outside the simulation, shrinking tries the types of action that the failing node got, one after the other", () => {
+test("outside the simulation, shrinking tries a sequence with one action of each type that the failing node received", () => {
   const cause = caused({ bug: "", role: "crash", node: "validator-1", atMs: 68_000 });
   const [, second] = guessed(forty, { ...failure, expectation: "no-unexpected-exit", ...cause });
   assert.deepEqual(second && listIn(second).map(({ kind, atMs }) => [kind, atMs]), [

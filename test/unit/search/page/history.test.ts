@@ -36,7 +36,7 @@ test("a search's page counts coverage as new only once, even if several shards r
   );
 });
 
-test("coverage has stopped growing only if the last quarter of enough passed trials added nothing", () => {
+test("coverage counts as flat only if enough trials have passed and the last quarter of them added nothing", () => {
   const trend = (count: number, lastNew: number, more: Partial<Row> = {}) => {
     const rows = Array.from({ length: count }, (_, i) => row(i + 1, i < lastNew ? { signals: [`${i}`] } : more));
     return trendOf(historyOf(rows, SUBJECT));

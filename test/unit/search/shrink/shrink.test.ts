@@ -21,7 +21,10 @@ const failure = { expectation: "keep-up", finding: "node behind", summary: "" };
 const FAILED: Trial = { verdict: "failed", why: "", failures: [failure] };
 const PASSED: Trial = { verdict: "passed", why: "", failures: [] };
 
-/** Shrinks a scenario with twenty faults. `outcome` gives a run's result from whether it has the wipe and the pause. */
+/**
+ * Shrinks a scenario with twenty faults. `outcome` returns a run's result, given whether the run has both the wipe and
+ * the pause.
+ */
 async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jobs = 2 } = {}) {
   const written = scenario("twenty")
     .topologyWith((t) => t.networkFull().validators(8))
@@ -206,7 +209,7 @@ function ofWipe(jobs: number, onSmaller: (document: WrittenDocument) => void) {
   );
 }
 
-test("outside the simulation, shrinking combines the parallel changes that each kept the failure into one step", async () => {
+test("outside the simulation, shrinking tries changes in parallel, and applies all that still reproduce the failure in one step", async () => {
   const steps: WrittenDocument[] = [];
   await ofWipe(12, (smaller) => steps.push(smaller)).shrink();
   const second = steps[1];
@@ -353,7 +356,7 @@ test("shrinking tries to remove the notes that fund the nodes only after all its
 });
 
 test(
-  "thousands of actions don't hold up the start of shrinking, or the list of what a failure needs",
+  "thousands of actions slow down neither the start of shrinking nor the listing of what a failure needs",
   SLOW,
   async () => {
     const written = scenario("long")

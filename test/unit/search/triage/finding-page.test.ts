@@ -85,7 +85,7 @@ test("a full disk counts as a finding's trigger even if the node doesn't restart
   assert.deepEqual([storyAt(18_000, run).isAfterFullDisk, storyAt(24_000, run).isAfterFullDisk], [false, true]);
 });
 
-test("a finding's triggers count only the first start after a wipe as one with an empty disk, and leave out the restart after a full disk", () => {
+test("a finding's triggers list a start with an empty disk only once after a wipe, and omit the restart after a full disk", () => {
   const run = new Recording(plan).boot().opened(1, 0);
   for (const [i, kind] of ["wipe", "disk-full"].entries()) {
     const [fault, at] = [`chaos ${i + 1}`, 10_000 * (i + 1)];
@@ -200,7 +200,7 @@ test("an invalid transaction in a block is rated as a way to make money, unless 
   assert.deepEqual(harms, ["money", "rule"]);
 });
 
-test("if the chain stalls from a long outage of all nodes on, the finding names the nodes' restart as its trigger", () => {
+test("if the chain stalls when a long outage of all nodes begins, the finding names the nodes' restart as its trigger", () => {
   const targets = plan.topology.nodes.map(({ name }) => name);
   const fault = { fault: "chaos 1", kind: "kill", target: targets.join(", ") };
   const run = new Recording(plan)

@@ -64,7 +64,7 @@ test("every kind of violation has a short title without numbers", () => {
   assert.deepEqual(unfit, []);
 });
 
-test("a finding's title has the details that tell bugs apart, but not those of one run", () => {
+test("a finding's title has the details that tell bugs apart, but none that are specific to one run", () => {
   const said = `{"code":500,"message":"Item 0x${"ab".repeat(32)} is already there"}`;
   const panic = { location: "ledger/src/lib.rs:7:1", message: `no block ${"ab".repeat(32)} at validator-2\nmore` };
   const contradiction = { node, about: "height", tip: "ab", said: "6", seen: "24" } as const;
@@ -176,7 +176,7 @@ test("each distinct way of violating a rule, such as a price too high or too low
   assert.deepEqual(accepts("chain-rules (price-off-rule): storage too low"), [false, true, false]);
 });
 
-test("two rules that one change of epoch breaks are two findings, also after a restart", () => {
+test("violations of two rules at one epoch change are two findings, even after a restart", () => {
   const run = new Recording(plan)
     .boot()
     .opened(1, 0)

@@ -201,7 +201,7 @@ test("an anomaly that always accompanies one finding is attributed to that findi
   assert.equal(await followed({ kind: "repair" }, {}, { companion: "ledger" }), "finding");
 });
 
-test("a search doesn't treat an invalid block of the test peer as an anomaly if it stayed untested only for lack of a log line", () => {
+test("an invalid block of the test peer that stayed untested only for lack of a log line isn't an anomaly", () => {
   const untested = (fields: Violation["fields"]) => [{ kind: "untested-case", text: "", fields }];
   const counts = [{ isFromLog: true }, {}].map((fields) => leadsOfWarnings("test-peer", untested(fields)).length);
   assert.deepEqual(counts, [0, 1]);

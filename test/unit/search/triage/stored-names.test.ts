@@ -28,7 +28,10 @@ import { plannerOf } from "../support.ts";
 
 const RELEASED = join(import.meta.dirname, "../../../batch/released");
 
-/** Returns a failure's name, and each other name that differs from it. */
+/**
+ * Returns a failure's bug name, followed by its key, its `accept` name and its former names where these differ from the
+ * bug name.
+ */
 function namesOf(failure: Failure): string[] {
   const name = bugOf(failure);
   const former = withFormerName(failure).map(bugOf);

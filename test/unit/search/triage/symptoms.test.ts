@@ -49,7 +49,7 @@ test("a slow chain is a symptom of a node that has stopped leading, but an earli
   assert.deepEqual(["too-few-blocks", "gap-too-long"].map(bugs), [1, 2]);
 });
 
-test("a node's unanswered requests count as a symptom of its making no blocks only if it has made none since its restart", () => {
+test("a node's unanswered requests count as a symptom of its missing blocks only if the node has made no block since its restart", () => {
   const story = { triggers: [], timeline: [], isAfterRestart: true, restartedAt: 9_000 };
   const broken = (rule: string, node: string, atMs: number) => failure(rule, { bug: rule, rule, node, atMs, story });
   const [idle, hang] = [broken("stopped-leading", "a", 9_000), broken("no-answer", "a", 90_000)];

@@ -42,7 +42,7 @@ function pod(verdict: Verdict, fetch: (folder: string) => string | undefined = (
   };
 }
 
-/** Makes one run, with these workers in turn. */
+/** Executes one run. Each time it needs a worker, it takes the next one from `pods`. */
 async function runWith(t: TestContext, pods: WorkerProcess[], signal = NEVER) {
   const out = scratch(t);
   const launcher = { start: () => pods.shift() ?? null, changes: new Changes() };

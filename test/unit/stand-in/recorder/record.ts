@@ -71,7 +71,7 @@ async function askAll(setting: Setting): Promise<{ facts: Fact[]; log: string }>
 async function liveThroughEpochs(setting: Setting): Promise<string> {
   const node = await Subject.create(setting, "a", deployment({ seconds: now() - 40, k: 3, phase: 1 }));
   const { child, code } = node.run();
-  // A node without peers tries for half a minute before it gives up a message.
+  // A node without peers tries to broadcast a message for half a minute before it gives up.
   for (const words of ["epoch transition", "failed to broadcast"])
     await until(`the line "${words}"`, async () => node.log.includes(words));
   child.kill("SIGINT");

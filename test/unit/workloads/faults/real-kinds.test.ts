@@ -45,7 +45,7 @@ test("the heal stage waits for new pods only if faults remove pods", () => {
   assert.deepEqual([healMs("process"), healMs("pod")], [180_000, 362_000]);
 });
 
-test("the convergence check is allowed on logos nodes, whose slowness raises only its default limit", () => {
+test("the convergence check is allowed on logos nodes, where it gets a higher default limit but keeps an explicit one", () => {
   const withinMs = (written: ScenarioBuilder, name: string, set?: Readonly<Record<string, string>>) =>
     planned(written, name, set).plan.expectations.find(({ kind }) => kind === "convergence")?.options["withinMs"];
   assert.equal(withinMs(killed().expectConvergence(), "reference"), 10_000);

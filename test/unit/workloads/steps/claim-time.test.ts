@@ -10,7 +10,7 @@ test("a reward claim waits for the first block of a new epoch", () => {
   assert.equal(at(36, 36), null);
 });
 
-test("a reward claim waits at the end of an epoch, but for at most half of it", () => {
+test("a reward claim is delayed near the end of an epoch, but by at most half an epoch", () => {
   assert.equal(at(45, 44), null);
   assert.equal(at(46, 44), "epoch 2 ends in 8 slots, and a claim would expire with it");
   assert.equal(at(470, 469, 500), null);

@@ -21,7 +21,7 @@ function tracking(rules: Partial<TrackerRules<Tx>> = {}) {
   });
   const txs = ["a1", "b1", "a2"].map((tx, n): Tx => ({ ...UNSENT, sentAt: 0, n, tx }));
   for (const tx of txs) tracker.add(tx);
-  /** Adds blocks, and returns what is resent then. */
+  /** Adds blocks, and returns the transactions that the tracker then resends. */
   const grow = async (...blocks: string[][]) => {
     tracker.follow(stage, chain.grow(...blocks.map((block) => block.map((tx) => ({ tx })))));
     await Promise.all(tasks);

@@ -60,7 +60,7 @@ const LOSSY: readonly [string, FixtureOptions][] = [
 ];
 
 for (const [title, options] of LOSSY) {
-  test(`${title} agree on final blocks during 50 % message loss, and on the tip two slots after it ends`, () => {
+  test(`${title} agree on final blocks during 50 % message loss, and agree on the tip two slots after the loss ends`, () => {
     const healed = slotsToHeal(options, "lossy", HALF_LOST);
     assert.ok(healed >= 0 && healed <= 2, `healed after ${healed} slots`);
   });

@@ -15,8 +15,8 @@ const [full, parent, block] = [0, 1, 2].map((i) => must(recorded.blocks[i], "a r
 assert.ok(full && parent && block);
 
 /**
- * Returns one block in each of the two newer formats. Its root and its signature come from the node's own test of its
- * codec.
+ * Returns one block in each of the two newer formats. The block's root and signature come from the node's own codec
+ * test.
  */
 function laterBlocks() {
   const fill = (byte: string, count = 32) => byte.repeat(count);
