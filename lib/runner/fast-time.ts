@@ -33,7 +33,7 @@ export async function checkFastClock({ prepared, program }: EarlyProgram): Promi
   await using clock = await FastClock.start(wallNow());
   for (const path of paths) {
     await checkProgram(path);
-    // Try the program, because some can't load the clock library, such as those with another C library or a sanitizer.
+    // Start the program once. A program with another C library or a sanitizer can't load the clock library.
     const env = clock.variablesFor(withoutProfile(path));
     const answer = await askTool(path, ["--version"], { env, clock: systemClock, timeoutMs: ANSWER_MS });
     if (answer?.code !== 0) throw noFastClock(`${basename(path)} doesn't start with the clock's library`);

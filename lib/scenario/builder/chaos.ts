@@ -74,8 +74,8 @@ const RESTART_KEYS = {
  */
 export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   /**
-   * Restarts nodes with the same files and addresses. A node gets SIGTERM and 5 s to stop, or SIGINT and 30 s if it is a
-   * `logos` node, and is then killed.
+   * Restarts nodes with the same files and addresses. The run sends SIGTERM, and kills a node that hasn't stopped after
+   * 5 s. For a `logos` node, it sends SIGINT and waits 30 s.
    * @param options the settings of random restarts, which chained calls can set as well. To schedule a restart instead,
    *   give its time and nodes as for any other fault
    * @example .restart({ at: "20s", targets: "validator-1" })

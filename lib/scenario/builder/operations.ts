@@ -176,7 +176,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Chooses the defects of the invalid transactions, which have the kind `wrong`.
+   * Chooses the defects of deliberately invalid transactions. The workload sends those if its kinds include `wrong`.
    * @param flaws by default all that the chain can have
    * @example .kinds(["wrong"]).flaws(["no-fee"])
    */

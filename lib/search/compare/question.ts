@@ -24,7 +24,7 @@ export interface Wanted {
 
 /** The runs that are needed next to decide whether a failure or difference is new. */
 export interface Round {
-  /** `confirm` if the verdict depends on these runs. */
+  /** The purpose is "confirm" if the verdict depends on these runs. Otherwise they only describe a difference. */
   readonly purpose: "confirm" | "difference";
   readonly wanted: readonly Wanted[];
   /**

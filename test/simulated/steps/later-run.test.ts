@@ -122,7 +122,7 @@ test("the snapshot supplies the seed, the parameters and the wallets that a scen
   assert.partialDeepStrictEqual(plan, { seed, consensus, wallets });
 });
 
-test("a plan that doesn't fit its snapshot is refused at the line or flag that differs", () => {
+test("a plan that doesn't match the saved chain is refused, and the error names the differing line or flag", () => {
   const cases: [ScenarioBuilder, Partial<Settings>, RegExp][] = [
     [network(), { seed: "other" }, /FIT --seed: the snapshot has the seed "saved", but the plan has "other"$/],
     [network().topologyWith((t) => t.securityParam(11)), {}, /FIT later-run.test.ts: .* consensus.k 12, but .* 11$/],

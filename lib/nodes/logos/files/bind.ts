@@ -36,7 +36,7 @@ interface Prepared {
   readonly tracing: Tracing;
 }
 
-/** Starts the services that the nodes need from the runner, and returns the nodes at their addresses. */
+/** Starts the runner's own services for the nodes, and returns the nodes with their addresses filled in. */
 export async function bindLogos(prepared: Prepared, binding: Binding, context: BindContext): Promise<BoundNodes> {
   const { plan, builds, tracing } = prepared;
   const defined = await Promise.all(builds.map(async (build) => ({ build, chain: await build.define(plan, binding) })));

@@ -84,7 +84,7 @@ test("one logged error of the old build can't count as the earlier wording of tw
   assert.deepEqual(stems, ["parent is missing"], "a repeat tells them apart");
 });
 
-test("a serious error that old nodes log in a mixed network doesn't count as a rewording, because the new nodes may cause it", () => {
+test("new nodes may cause an old node's serious error, so that error doesn't count as the old wording of a new error", () => {
   const errors = [{ ...old("a service has ended"), isGrave: true as const }, mine("no answer")];
   assert.equal(isReworded("a service has ended", errors), false);
   assert.ok(questionOn(logging("a service has ended"), [["old", runWith({ errors })]]).question.isReworded);

@@ -3,7 +3,7 @@ import test from "node:test";
 import type { StepTools } from "../../../../lib/workloads/steps/tools.ts";
 import { Claims } from "../../../../lib/workloads/steps/wallets/claims.ts";
 
-test("wallet steps send each node at most four concurrent requests that bypass the queue", async () => {
+test("outOfTurn sends each node at most four requests at a time", async () => {
   // `outOfTurn` uses none of a run's tools, so an empty object is enough.
   const claims = new Claims({} as StepTools);
   const ask = (node: string) => claims.outOfTurn(node, async () => node);
