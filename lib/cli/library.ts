@@ -7,7 +7,7 @@ import type { Parts } from "../runner/start.ts";
 
 /**
  * Boots a plan's network and returns a handle to its nodes, faults, chain and wallets. `deploy` doesn't start the
- * plan's workloads. A guardian process removes the network when this process ends, however it ends.
+ * plan's workloads. A separate watchdog process removes the network when your process ends for any reason.
  * @example
  * await using cluster = await deploy(plan, { profile: "fast" });
  * await cluster.waitForHeight(10, { within: "30s" });

@@ -59,12 +59,13 @@ export interface BlockFeed {
    */
   block(id: HeaderId): SeenBlock | undefined;
   /**
-   * Checks whether the canonical chain contains this block.
+   * Checks whether this block is in the canonical chain, which is the longest chain of any running node.
    * @example const isKept = feed.isCanonical(block.id);
    */
   isCanonical(id: HeaderId): boolean;
   /**
-   * Returns the node that made a block; null if neither its header nor a node's log has shown that so far.
+   * Returns the node that made a block, or null if neither the block's header nor a node's log has identified that node
+   * yet.
    * @example const leader = feed.leaderOf(block.id);
    */
   leaderOf(id: HeaderId): string | null;
@@ -74,8 +75,8 @@ export interface BlockFeed {
    */
   subscribe(listener: (change: HeadChange) => void): () => void;
   /**
-   * Returns the number of blocks on top of the canonical block with this transaction: 0 when it is the tip, undefined
-   * when no canonical block has it.
+   * Returns the number of blocks on top of the canonical block that contains this transaction, which is 0 for the tip.
+   * Returns undefined if no canonical block contains the transaction.
    * @example const depths = block.txs.map((hash) => feed.txDepth(hash));
    */
   txDepth(tx: TxHash): number | undefined;

@@ -79,7 +79,8 @@ export interface TaskContext<Option extends string = string, Output extends stri
     options?: { readonly sha256?: string | undefined; readonly headers?: Readonly<Record<string, string>> },
   ): Promise<string>;
   /**
-   * Unpacks a tar archive, gzipped or not, into a new folder. Refuses names and links that lead out of it.
+   * Unpacks a tar archive, gzipped or not, into a new folder. Refuses file names and links that point outside that
+   * folder.
    * @example await context.unpack("keys.tgz", context.out.keys, { strip: 1 });
    */
   unpack(tar: string, folder: string, options?: { readonly strip?: number }): Promise<void>;

@@ -60,8 +60,8 @@ export type DiskCondition = "sound" | "full" | "volatile";
  */
 export interface NodeControl {
   /**
-   * Stops the node, and starts it with the same files and addresses. A node is killed if it still runs 5 s after
-   * SIGTERM, or in the case of a `logos` node, 30 s after SIGINT.
+   * Stops the node, and starts it with the same files and addresses. The run sends SIGTERM, and kills a node that still
+   * runs after 5 s. A `logos` node gets SIGINT and 30 s instead.
    * @example await control.restart("validator-1");
    */
   restart(name: string, signal?: AbortSignal): Promise<void>;
@@ -81,7 +81,7 @@ export interface NodeControl {
    */
   kill(name: string, signal?: AbortSignal): Promise<void>;
   /**
-   * Freezes all threads, so the node still accepts connections but never answers. A paused node stays as it is.
+   * Freezes all threads, so the node still accepts connections but never answers. Pausing a paused node has no effect.
    * @example await control.pause("validator-1");
    */
   pause(name: string, signal?: AbortSignal): Promise<void>;
@@ -98,8 +98,8 @@ export interface NodeControl {
   wipe(name: string, signal?: AbortSignal): Promise<void>;
   /**
    * Replaces the conditions of links that earlier calls have set, but keeps the conditions that other faults have set.
-   * Resolves once every running, unpaused node has applied them. Nodes that start, restart, join or resume later apply
-   * them immediately.
+   * Resolves once every running, unpaused node has applied the new conditions. A node that starts, restarts, joins or
+   * resumes later applies the conditions immediately.
    * @example await control.setLinks([{ from: "validator-0", to: "validator-1", delayMs: 200, jitterMs: 0, loss: 0 }]);
    */
   setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void>;

@@ -201,7 +201,7 @@ export interface NodeClient {
   /** Offers a transaction, and returns whether the node accepted it. */
   submit(tx: SignedTx, options?: CallOptions): Promise<Submission>;
   /**
-   * Returns the number of pending transactions, and the time of the last one.
+   * Returns the number of pending transactions, and the time at which the mempool last added a transaction.
    * @example const { pendingItems } = await client.mempool();
    */
   mempool(options?: CallOptions): Promise<{ readonly pendingItems: number; readonly lastItemTimestamp: number }>;

@@ -80,8 +80,8 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
    */
   balance(wallet: Pick<Wallet, "pk">): bigint;
   /**
-   * Pays from one wallet to another. Waits until the notes that it spends are in the chain, then submits a signed
-   * transfer. Resolves when a node has accepted it.
+   * Pays from one wallet to another. The call waits until the notes to be spent are in the chain, and then submits a
+   * signed transfer. It resolves when a node has accepted the transfer.
    * @throws CodedError NR-LIB-FUNDS, NR-LIB-TX when the node refuses it, NR-NODE-*
    * @example const { tx } = await cluster.transfer({ from, to, value: 10n });
    */

@@ -33,7 +33,8 @@ export class BenchBuilder {
   }
 
   /**
-   * Sets the number of requests for each node, endpoint and phase: 100 to 2,000, and 200 by default.
+   * Sets the number of requests for each node, endpoint and phase (under load or idle): 100 to 2,000, and 200 by
+   * default.
    * @example .samples(500)
    */
   samples(samples: number): this {
@@ -41,7 +42,8 @@ export class BenchBuilder {
   }
 
   /**
-   * Limits the p95 of every node, endpoint and phase. `expectThreshold` limits single metrics.
+   * Limits the 95th percentile of the response times for every node, endpoint and phase. To limit a single metric, use
+   * `expectThreshold`.
    * @example .p95("50ms")
    */
   p95(p95: Duration): this {

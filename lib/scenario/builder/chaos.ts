@@ -107,7 +107,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /**
-   * Restarts nodes with another of the scenario's programs, on the state that the old one left.
+   * Restarts nodes with another of the scenario's programs. Each node keeps the state that its old program stored.
    * @example .upgrade({ at: "30s", to: "new", rollback: "validator-1" })
    */
   upgrade(options: Upgrade): this {
@@ -315,7 +315,7 @@ export class ChaosRestartBuilder extends ChaosBuilder {
   }
 
   /**
-   * Includes or excludes validators; included by default. A single validator is never restarted.
+   * Sets whether random restarts include validators; true by default. They never include a network's only validator.
    * @example chaos.restart().includeValidators(false)
    */
   includeValidators(include: boolean): this {
@@ -323,7 +323,7 @@ export class ChaosRestartBuilder extends ChaosBuilder {
   }
 
   /**
-   * Includes or excludes executors; included by default.
+   * Sets whether random restarts include executors; true by default.
    * @example chaos.restart().includeExecutors(false)
    */
   includeExecutors(include: boolean): this {

@@ -28,7 +28,7 @@ export class DataAvailabilityBuilder extends WorkloadBuilder {
 
   /**
    * Opens additional channels.
-   * @param percent of the channels, rounded up; 20 by default
+   * @param percent the number of additional channels as a percentage of `channelRate`, rounded up; 20 by default
    * @example .headroomPercent(50)
    */
   headroomPercent(percent: number): this {

@@ -30,7 +30,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
 
   /**
    * Sets the number of channels.
-   * @param count at least 1; by default two for each message per block
+   * @param count at least 1; by default twice as many as the rate needs, such as 12 for one message per block
    * @example .channels(8)
    */
   channels(count: number): this {

@@ -163,7 +163,8 @@ export class OperationsBuilder extends WorkloadBuilder {
 
   /**
    * Chooses the kinds of operation, which take turns.
-   * @param kinds by default all that the chain has, except `held`, `reward`, `unlock` and the three bursts
+   * @param kinds by default all kinds that the chain supports, except `held`, `reward`, `unlock`, `byte-burst`,
+   *   `count-burst` and `thread-burst`
    * @example .kinds(["split", "join"])
    */
   kinds(kinds: readonly OperationKind[]): this {
@@ -177,7 +178,7 @@ export class OperationsBuilder extends WorkloadBuilder {
 
   /**
    * Chooses the defects of deliberately invalid transactions. The workload sends those if its kinds include `wrong`.
-   * @param flaws by default all that the chain can have
+   * @param flaws by default all defects that are possible on the chain
    * @example .kinds(["wrong"]).flaws(["no-fee"])
    */
   flaws(flaws: readonly Flaw[]): this {
@@ -204,7 +205,7 @@ export class OperationsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Adds a time in which no operation begins. Without `at`, the idle time begins when the traffic would start.
+   * Adds an idle period, in which no operation begins. Without `at`, the period begins when the traffic would start.
    * @example .idle({ at: "30s", for: "2m" })
    */
   idle(time: { readonly at?: Duration; readonly for: Duration }): this {
@@ -241,8 +242,8 @@ export class OddRequestsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Chooses the routes to ask.
-   * @param routes such as `POST /mantle/status`; by default all
+   * Chooses the HTTP routes that the workload sends requests to.
+   * @param routes names such as `POST /mantle/status`; by default all routes
    * @example .routes(["POST /mantle/status"])
    */
   routes(routes: readonly string[]): this {

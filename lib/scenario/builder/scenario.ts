@@ -126,7 +126,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Defines the chain: Blend, the length of epochs, the time of genesis, and a patch for the deployment file.
+   * Configures the chain: the Blend mix network, the length of epochs, the time of genesis, and a patch for the nodes'
+   * deployment file.
    * @example .chainWith({ blend: { providers: 2 }, genesisIn: "60s" })
    */
   chainWith(options: ChainOptions): this {
@@ -145,7 +146,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Passes the scenario to a function, for calls that several scenarios share.
+   * Passes this builder to a function, so that several scenarios can share the same calls.
    * @example .map((shared) => shared.wallets(10))
    */
   map(change: (scenario: this) => ScenarioBuilder | void): this {
@@ -259,8 +260,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds HTTP requests with unusual values to every route, and the check `odd-requests`. This workload works only
-   * with nodes that the run starts.
+   * Adds a workload that sends unusual values to every HTTP route, and adds the check `odd-requests`. This workload
+   * works only with nodes that the run starts.
    * @example .oddRequestsWith((requests) => requests.ratePerSecond(10))
    */
   oddRequestsWith(closure: (requests: OddRequestsBuilder) => OddRequestsBuilder | ScenarioBuilder | void): this {
@@ -269,7 +270,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds a peer that offers invalid blocks and faulty downloads to the run's own nodes, and the check `test-peer`.
+   * Adds a fake peer that offers invalid blocks and faulty downloads to the nodes that the run starts. Also adds the
+   * check `test-peer`.
    * @example .testPeerWith((peer) => peer.send("false-leader-proof"))
    */
   testPeerWith(closure: (peer: TestPeerBuilder) => TestPeerBuilder | ScenarioBuilder | void): this {
@@ -374,8 +376,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Runs a task before the network is deployed, unless its outputs are up to date. Tasks run in the order of the
    * `setup` calls.
-   * @param task a task, or the name of a task that is built in or that the scenario file or `nomos.tasks.ts` beside it
-   * exports
+   * @param task a task or its name. A name refers to a built-in task, or to an export of the scenario file or of
+   *   `nomos.tasks.ts` in the same folder
    * @param options the task's options; an omitted option comes from the environment or the task's default
    * @example .setup("setup-circuits", { version: "v0.3.1" })
    */
@@ -421,7 +423,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Expects the chain to grow as fast as its stake allows. The same as `expect("liveness")`.
+   * Expects the chain to grow as fast as the stake of the running, connected nodes allows. The same as
+   * `expect("liveness")`.
    * @example .expectConsensusLiveness()
    */
   expectConsensusLiveness(): this {
@@ -473,10 +476,11 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Adds a limit on a measured value: a metric of another check, by its name in reports; a metric from every node's
-   * `/metrics`, or the resource usage of its process, both sampled once a second; or a metric that a custom workload
-   * records with `ctx.metric`. Functions reduce samples to one value: `min`, `max`, `mean`, `last`, and percentiles such as
-   * `p95` or `p99.5`; for nodes also `increase`, for custom metrics also `count` and `sum`.
+   * Adds a limit on a metric. You can limit another check's metric, under its name in reports, or a metric that a
+   * custom workload records with `ctx.metric`. You can also limit a metric from every node's `/metrics`, or the
+   * resource usage of each node's process; the run samples both once a second. Functions reduce samples to one value:
+   * `min`, `max`, `mean`, `last`, and percentiles such as `p95` or `p99.5`. Metrics of nodes also support `increase`,
+   * and custom metrics also support `count` and `sum`.
    * @example .expectThreshold("transaction-inclusion.inclusionP99Ms < 10s")
    * @example .expectThreshold("max(mempool_transactions_pending) <= 100")
    * @example .expectThreshold("max(resources.residentMiB) < 300")
@@ -491,7 +495,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /**
    * Sets a limit for every series of a PromQL query, which is evaluated once a second. The query needs
    * `withMetricsQueryUrl` or NOMOS_METRICS_QUERY_URL.
-   * @param options `for`: the time that a series must stay beyond the limit to fail; 0 by default
+   * @param options `for`: how long a series must stay beyond the limit before the check fails; 0 by default
    * @example .expectPromql("max(nomos_run_node_height) - min(nomos_run_node_height)", "<", 4, { for: "30s" })
    */
   expectPromql(
@@ -505,7 +509,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Measures how fast the endpoints of nodes answer, under load and idle.
+   * Measures the response times of the nodes' endpoints in two phases: under load, and while the network is idle.
    * @example .benchWith((bench) => bench.endpoints("info", "block").p95("50ms"))
    */
   benchWith(closure: (bench: BenchBuilder) => BenchBuilder | void): this {
@@ -582,8 +586,9 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Expects two nodes to disagree about a final block, as after a partition that outlasts finality. Without this call, such
-   * a partition is refused. Replaces the check `agreement`; nodes need not return to one chain.
+   * Expects two nodes to disagree about a final block, as happens when both sides of a partition finalise blocks.
+   * Without this call, such a partition is refused. This check replaces the check `agreement`, and nodes need not
+   * return to one chain.
    * @example .expectDivergence()
    */
   expectDivergence(): this {
@@ -664,8 +669,10 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Sets the seed for everything random in the run: keys, the lottery, fault times. The same seed gives the same plan.
-   * @param text not empty; random by default, and printed. `--seed` and NOMOS_RUN_SEED override it
+   * Sets the seed for everything random in the run: keys, the lottery that decides who makes each block, and the times
+   * of faults. The same seed gives the same plan.
+   * @param text not empty; random by default. The run prints a random seed. `--seed` and NOMOS_RUN_SEED override the
+   *   seed
    * @example .seed("nightly")
    */
   seed(text: string): this {
@@ -685,8 +692,8 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Makes real nodes use real proofs instead of cheap development proofs, even in a search or with `--proofs dev`. A
-   * scenario needs real proofs if an app makes its own.
+   * Makes real nodes use real proofs instead of cheap development proofs, even in a search such as `explore`, or with
+   * `--proofs dev`. A scenario needs real proofs if an app under test makes its own proofs.
    * @example .realProofs()
    */
   realProofs(): this {

@@ -13,7 +13,8 @@ export interface PeerCaseOptions extends ActionOptions {
 /** Chooses the test cases of the test peer, a fake peer that sends invalid blocks. */
 export class TestPeerBuilder extends WorkloadBuilder {
   /**
-   * Adds one case to run. If you call `send`, the peer runs only the cases that you add, in that order.
+   * Adds one test case for the test peer to run. If you call `send`, the peer runs only the cases that you add, in that
+   * order.
    * @example .send("false-leader-proof").send("false-signature", { by: "download", node: "validator-1" })
    */
   send(name: PeerCase, options: PeerCaseOptions = {}): this {

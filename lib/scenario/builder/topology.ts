@@ -27,7 +27,7 @@ export class TopologyBuilder {
   }
 
   /**
-   * Connects every node to the first node only, which is the default layout.
+   * Connects every node to the first node only. This layout is the default.
    * @example .networkStar().validators(4)
    */
   networkStar(): this {
@@ -85,7 +85,8 @@ export class TopologyBuilder {
   }
 
   /**
-   * Changes one node's configuration file: the patch is merged into it, objects key by key.
+   * Merges a patch into one node's configuration file. Nested objects are merged too, and any other value replaces the
+   * old value.
    * @param index position among all nodes: validators first, then executors
    * @param patch a plain JSON object
    * @example .nodeConfigPatch(0, { logLevel: "DEBUG" })

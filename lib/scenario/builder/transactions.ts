@@ -185,8 +185,9 @@ export class TransactionsBuilder extends WorkloadBuilder {
 
   /**
    * Sets where transfers go: back to the same wallet, or to a random other wallet that takes part.
-   * @param shares in percent, 100 in total; `{ self: 100, others: 0 }` by default. Or a list of such shares for groups of
-   *   wallets, starting with the first wallet; the remaining wallets only send to themselves
+   * @param shares percentages that add up to 100; `{ self: 100, others: 0 }` by default. You can also pass a list of
+   *   shares for groups of wallets, starting with the first wallet. Wallets outside these groups only send to
+   *   themselves
    * @example txs.users(50).mix([{ users: 10, others: 100 }, { users: 20, self: 50, others: 50 }])
    */
   mix(shares: TransferShares | readonly GroupShares[]): this {
@@ -206,9 +207,10 @@ export class TransactionsBuilder extends WorkloadBuilder {
   }
 
   /**
-   * Mixes invalid transactions with the others. Each invalid transaction is sent to every running node. If one of them
-   * gets into a block, the check `transaction-inclusion` fails.
-   * @param options `percent` of all transactions; `kinds` to send in turn, all of them by default
+   * Mixes invalid transactions with the others. Each invalid transaction is sent to every running node. If an invalid
+   * transaction gets into a block, the check `transaction-inclusion` fails.
+   * @param options `percent` is the invalid share of all transactions. `kinds` lists the kinds to send in turn; all of
+   *   them by default
    * @example .invalid({ percent: 10 })
    */
   invalid(options: InvalidShare): this {

@@ -25,7 +25,8 @@ export interface TargetChoice {
 export type FaultTargets = string | readonly string[] | TargetChoice;
 
 /**
- * Chooses one random node such that more than half of the stake stays up without it.
+ * Chooses one random node. If the fault takes that node down, the remaining nodes must hold more than half of the
+ * stake.
  * @example chaos.kill({ at: "20s", targets: one("validator") })
  */
 export function one(role?: TargetRole): TargetChoice {

@@ -24,8 +24,8 @@ export interface PeerOffer {
 /** A peer that offers invalid blocks to one node of the run. */
 export interface StepPeer {
   /**
-   * Runs one case, and delivers a valid block before and after it. The valid blocks come from a second node, which is
-   * cut off from the network meanwhile.
+   * Runs one test case, and delivers a valid block before and after that case. The valid blocks come from a second
+   * node, which is cut off from the network meanwhile.
    * @example const block = await peer.offer("false-leader-proof", { by: "download" });
    */
   offer(name: PeerCase, options?: { readonly by?: "gossip" | "download" }): Promise<PeerOffer>;

@@ -84,7 +84,7 @@ export interface Steps<Wallets extends object = object> {
    */
   readonly record: (label: string, value: unknown) => void;
   /**
-   * Keeps the network up while a person appends commands to a file, until a line `end`.
+   * Keeps the network up while a person appends commands to a file. The line `end` ends the step.
    * @example await byHand("commands.txt");
    */
   readonly byHand: ByHand;

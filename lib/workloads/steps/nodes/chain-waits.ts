@@ -44,7 +44,7 @@ export interface ChainWaits {
    */
   toShareFinalBlock(options?: CompareOptions): Promise<void>;
   /**
-   * Waits until all nodes are on one chain, except for at most this many blocks at the end of each.
+   * Waits until the chains of all nodes share a block that is at most this many blocks below the highest tip.
    * @example await expect(nodes).toBeWithinBlocks(2);
    */
   toBeWithinBlocks(blocks: number, options?: CompareOptions): Promise<void>;

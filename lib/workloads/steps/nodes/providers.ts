@@ -30,7 +30,8 @@ export interface Provider {
    */
   declare(options?: DeclareOptions): Promise<Declaration>;
   /**
-   * Lets the node withdraw its declaration, and waits until its ledger has set `withdrawnEpoch`.
+   * Makes the node withdraw its declaration as a Blend provider, and waits until the declaration has a `withdrawnEpoch`
+   * in the node's ledger.
    * @example await node.withdraw();
    */
   withdraw(options?: { readonly within?: Duration }): Promise<Declaration>;
@@ -38,7 +39,8 @@ export interface Provider {
 
 export interface ProviderWaits {
   /**
-   * Waits until each node is declared as a provider in the ledgers, or with `not`, until its declaration is gone.
+   * Waits until the ledgers list each node as a Blend provider. With `not`, waits until each node's declaration is
+   * gone.
    * @example await expect(node).toBeDeclared();
    */
   toBeDeclared(options?: OnOptions): Promise<void>;

@@ -12,7 +12,8 @@ export interface ServiceReads {
    */
   declarations(): Promise<readonly Declaration[]>;
   /**
-   * Returns the units that the node's Blend key holds. The rewards of a provider go to that key.
+   * Returns the balance of the node's Blend key, in the chain's smallest units. The rewards of a provider go to that
+   * key.
    * @example const rewards = await node.blendBalance();
    */
   blendBalance(): Promise<bigint>;

@@ -39,7 +39,8 @@ export interface RefusalOptions {
 /** The waits for a transaction, or for each of several. These waits need only the transaction's hash. */
 export interface InclusionWaits {
   /**
-   * Waits until the transaction is in each node's mempool, which it may leave again with the next block.
+   * Waits until the transaction is in each node's mempool. The next block may remove the transaction from the mempool
+   * again.
    * @example await expect(tx).toBePending({ on: node });
    */
   toBePending(options?: OnOptions): Promise<void>;

@@ -32,7 +32,8 @@ export class KnownTransaction {
   }
 
   /**
-   * Returns the block that contains the transaction in a node's chain; by default the first running node's.
+   * Returns the block that contains the transaction in a node's chain. `on` chooses the node; the first running node by
+   * default.
    * @example const height = tx.block({ on: node })?.height;
    */
   block(options: { readonly on?: NodeRef } = {}): SeenBlock | undefined {
@@ -40,7 +41,8 @@ export class KnownTransaction {
   }
 
   /**
-   * Returns true if the transaction is in a node's mempool now; by default the first running node's.
+   * Returns true if the transaction is in a node's mempool now. `on` chooses the node; the first running node by
+   * default.
    * @example const isPending = await tx.isPending();
    */
   async isPending(options: { readonly on?: NodeRef } = {}): Promise<boolean> {
@@ -50,7 +52,8 @@ export class KnownTransaction {
   }
 
   /**
-   * Returns the ledger events of an included transaction from a `logos` node; by default the first running node.
+   * Returns the ledger events of an included transaction from a `logos` node. `on` chooses the node; the first running
+   * node by default.
    * @example const events = await tx.events();
    */
   async events(options: { readonly on?: NodeRef } = {}): Promise<readonly LedgerEvent<Loose>[]> {
