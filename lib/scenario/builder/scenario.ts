@@ -600,8 +600,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
 
   /**
    * Switches off a check that is on by default or that a workload brings.
-   * @param name `"agreement"`, `"no-unexpected-exit"`, `"transaction-inclusion"`, `"data-availability"`,
-   *   `"fault-recovery"`, or the name of a custom check
+   * @param name the name of a built-in check, such as `"agreement"` or `"fault-recovery"`, or of a custom check
    * @example .without("keep-up")
    */
   without(name: ExpectationName | (string & {})): this {

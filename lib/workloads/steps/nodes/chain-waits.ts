@@ -45,6 +45,7 @@ export interface ChainWaits {
   toShareFinalBlock(options?: CompareOptions): Promise<void>;
   /**
    * Waits until the chains of all nodes share a block that is at most this many blocks below the highest tip.
+   * Each node must also reach the height in the option `minHeight`, which is 1 by default.
    * @example await expect(nodes).toBeWithinBlocks(2);
    */
   toBeWithinBlocks(blocks: number, options?: CompareOptions): Promise<void>;
