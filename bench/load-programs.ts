@@ -27,6 +27,7 @@ import type { SignAhead, Wallet } from "../lib/model/sign-ahead.ts";
 import { createNodeClient } from "../lib/nodes/client/node-client.ts";
 import { createUndiciTransport } from "../lib/nodes/client/undici-transport.ts";
 import { referenceKind } from "../lib/nodes/embedded/kind.ts";
+import { BlockTree } from "../lib/runner/feed/block-tree.ts";
 import { offerTx } from "../lib/workloads/traffic/offer.ts";
 import { Lane } from "../lib/workloads/traffic/transactions/lane.ts";
 import { transactions } from "../lib/workloads/traffic/transactions/transactions.ts";
@@ -216,11 +217,15 @@ async function openLoop(node: RunningNode) {
 /** A block feed without nodes. */
 class InstantChain {
   readonly #subscribers = new Set<(change: HeadChange) => void>();
+  readonly #tree = new BlockTree({ id: "b0", parent: "", height: 0, slot: 0, txs: [], messages: [] });
   #pending: string[] = [];
-  #head: SeenBlock = { id: "b0", parent: "", height: 0, slot: 0, txs: [], messages: [] };
 
   head(): SeenBlock {
-    return this.#head;
+    return this.#tree.head();
+  }
+
+  txDepth(tx: string): number | undefined {
+    return this.#tree.txDepth(tx);
   }
 
   subscribe(told: (change: HeadChange) => void): () => void {
@@ -233,10 +238,13 @@ class InstantChain {
   }
 
   makeBlock(): void {
-    const height = this.#head.height + 1;
-    this.#head = { id: `b${height}`, parent: this.#head.id, height, slot: height, txs: this.#pending, messages: [] };
+    const parent = this.head();
+    const height = parent.height + 1;
+    const block = { id: `b${height}`, parent: parent.id, height, slot: height, txs: this.#pending, messages: [] };
     this.#pending = [];
-    for (const told of this.#subscribers) told({ removed: [], added: [this.#head] });
+    this.#tree.add(block);
+    this.#tree.moveHead(block.id);
+    for (const told of this.#subscribers) told({ removed: [], added: [block] });
   }
 }
 
