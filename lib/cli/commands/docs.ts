@@ -1,8 +1,9 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { CodedError } from "../../core/errors.ts";
 import { valueError } from "../../core/refusals.ts";
+import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { makeFolder, obstacleTo } from "../../host/files/paths.ts";
 import { counted } from "../../model/evidence/text.ts";
@@ -67,6 +68,7 @@ export const docsCommand: CommandDetail = {
 
 const isPage = ([path]: File) => path.endsWith(".md");
 const isPicture = ([path]: File) => path.endsWith(".png");
+const bytesOf = (file: File) => Buffer.from(file[1], isPicture(file) ? "base64" : "utf8");
 const sectionsIn = ([path, text]: File) => sectionsOf(path, text);
 
 /** Returns the files that a path stands for, and `file` if the path names one file and no folder. */
@@ -170,13 +172,21 @@ function withNeeded(files: readonly File[], all: readonly File[]): readonly File
 async function copy(files: readonly File[], to: string, { folder, output }: CliContext): Promise<void> {
   const obstacle = files.map(([path]) => obstacleTo(resolve(folder, to, dirname(path)))).find(Boolean);
   if (obstacle) throw valueError(`${obstacle} is not a folder`, "Choose another folder.");
-  const taken = files.find(([path]) => existsSync(resolve(folder, to, path)));
-  if (taken) throw valueError(`${join(to, taken[0])} already exists`, "Choose another folder.");
-  for (const file of files) {
+  const missing = files.filter((file) => !isCopyOf(file, resolve(folder, to, file[0])));
+  const taken = missing.find(([path]) => existsSync(resolve(folder, to, path)));
+  if (taken) throw valueError(`${join(to, taken[0])} already exists with other content`, "Choose another folder.");
+  for (const file of missing) {
     const target = resolve(folder, to, file[0]);
     await orWriteError(makeFolder(dirname(target)), target, "file");
-    const encoding = isPicture(file) ? "base64" : "utf8";
-    await orWriteError(writeFile(target, file[1], { flag: "wx", encoding }), target, "file");
+    await orWriteError(writeFile(target, bytesOf(file), { flag: "wx" }), target, "file");
   }
-  output.write(`wrote ${counted(files.length, "file")} below ${printable(resolve(folder, to))}\n`);
+  const kept = files.length - missing.length;
+  const more = kept === 0 ? "" : `; ${kept} ${kept === 1 ? "was" : "were"} already there`;
+  output.write(`wrote ${counted(missing.length, "file")} below ${printable(resolve(folder, to))}${more}\n`);
+}
+
+function isCopyOf(file: File, path: string): boolean {
+  const bytes = bytesOf(file);
+  // The size comes first, so that a pipe or a huge file with the same name is never read.
+  return attempt(() => statSync(path).size === bytes.length && readFileSync(path).equals(bytes)) ?? false;
 }

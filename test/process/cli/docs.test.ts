@@ -34,6 +34,23 @@ test("the docs command refuses an unknown page, and writes nothing if one of its
   assert.deepEqual(readdirSync(cwd), ["README.md"]);
 });
 
+test("the docs command completes an earlier copy, unless the user has changed one of its files", async (t) => {
+  const cwd = scratch(t);
+  assert.equal((await ask(["docs", "scenarios", "--to", "."], { cwd })).code, 0);
+  const whole = await ask(["docs", "--to", "."], { cwd });
+  assert.equal(whole.code, 0, whole.stderr);
+  assert.match(whole.stdout, /; \d+ were already there$/m);
+  assert.ok(existsSync(join(cwd, "README.md")));
+  assert.match((await ask(["docs", "--to", "."], { cwd })).stdout, /^wrote 0 files /);
+
+  const changed = join(cwd, "scenarios/smoke.scenario.ts");
+  writeFileSync(changed, "mine");
+  const { code, stderr } = await ask(["docs", "--to", "."], { cwd });
+  assert.equal(code, 64);
+  assert.match(stderr, /smoke\.scenario\.ts already exists/);
+  assert.equal(readFileSync(changed, "utf8"), "mine");
+});
+
 test("the copy of the manual has every file that its pages link to, and no pages for contributors", async (t) => {
   const cwd = scratch(t);
   assert.equal((await ask(["docs", "--to", "."], { cwd })).code, 0);
