@@ -218,6 +218,7 @@ test("the control API's reorg refuses a payment that can't be reverted, and chan
     await assertRefused(errorOf("reorg", second), /STATE .*validator-0, because it is stopped/);
     await call("start", "validator-0");
     await call("reorg", second);
+    await assertRefused(errorOf("reorg", second), /STATE .*an earlier reorg has already done that/);
   });
   assertPassed(run);
 });

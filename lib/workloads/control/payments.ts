@@ -50,6 +50,8 @@ export class Payments {
   readonly #parts: Parts;
   readonly #wallets: ReadonlyMap<string, StepWallet>;
   readonly #payments = new Map<string, Payment>();
+  /** The hashes of the payments that `reorg` has undone. */
+  readonly #takenBack = new Set<string>();
   readonly #turns = new Map<StepWallet, Turns>();
 
   /** @param tools the tools that all payments share, because payments must know of each other's notes */
@@ -125,6 +127,7 @@ export class Payments {
       for (const name of frozen) await processes.resume(name);
     }
     await waits.wait(tools, { transaction: rival.transaction }, this.find(rival.transaction));
+    this.#takenBack.add(hash);
     return rival;
   }
 
@@ -160,6 +163,9 @@ export class Payments {
     const final = having("lib");
     if (final.length > 0) throw refuse(`it is final on ${few(final)}`, "Take a payment back sooner.");
     const included = having("tip");
+    if (included.length === 0 && this.#takenBack.has(hash)) {
+      throw refuse("an earlier reorg has already done that", "Make another reversible payment.");
+    }
     for (const name of included) members.require(`take ${nameOf(hash)} back from`, name, "running");
     const knowing = await waits.holdersOf(tools, hash);
     const knows = (side: readonly string[]) => side.some((name) => knowing.includes(name));
