@@ -10,6 +10,8 @@ const QUESTIONS: readonly (readonly [string, RegExp])[] = [
   ["how do I install nomos-run", /^docs\/install#(install|the-npm)/],
   ["write my first test", /tutorial#/],
   ["getting started", /tutorial#/],
+  ["add more nodes", /network#number-of-nodes/],
+  ["compare exit codes", /compare-builds#read-the-result|failures#verdicts-and-exit-codes/],
   ["why did my run fail", /failures#(find-why|.*cause|.*why)/],
   ["what does exit code 2 mean", /failures#verdicts-and-exit-codes/],
   ["restart a node", /inject-faults#restart|step-by-step#start-stop/],
