@@ -81,8 +81,8 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   ...all("dropped", "Each node's configuration in the run folder contains the genesis.", "PRINT_GENESIS"),
   ...all("replaced", "An image is built only when its contents have changed.", "NOMOS_SKIP_IMAGE_BUILD"),
   ...all("replaced", "Use nomos-run task build-image --force.", "NOMOS_FORCE_IMAGE_BUILD"),
-  ...all("replaced", "Use the options tag and base of the task build-image.", "IMAGE_TAG BASE_IMAGE_TAG"),
-  ...all("replaced", "Use the option circuits of the task build-image.", "CIRCUITS_OVERRIDE"),
+  ...all("replaced", "Use the options `tag` and `base` of the task `build-image`.", "IMAGE_TAG BASE_IMAGE_TAG"),
+  ...all("replaced", "Use the option `circuits` of the task `build-image`.", "CIRCUITS_OVERRIDE"),
   ...all(
     "replaced",
     "Use NOMOS_TESTNET_IMAGE, NOMOS_RUN_IMAGE or NOMOS_RUN_REGISTRY.",

@@ -69,7 +69,7 @@ test("if the test peer can't read the nodes' blocks, the trial is inconclusive a
   assert.deepEqual([leftOutAfter(testing, lacking, lacking), leftOutAfter(lacking, lacking, testing)], [[], []]);
 });
 
-test('a trial of the search theme "invalid-blocks" tests its last invalid block even if the node\'s log messages are all unknown', async () => {
+test('a trial of the theme "invalid-blocks" finishes in time even if the node rewords its reasons for refusing blocks', async () => {
   const chain = must(referenceKind.chain, "a chain");
   const peer = (plan: Plan) => {
     const rules = must(chain.peer?.(plan), "the peer's rules");

@@ -26,7 +26,7 @@ export interface Client {
   readonly steps: Steps;
 }
 
-/** Simulates `up --clock fast -- COMMAND`. The simulation's clock always runs ahead, so skips are only counted. */
+/** Simulates `up --clock fast -- COMMAND`. Virtual time never waits, so `skip` only counts the open skips. */
 export function simulateControl(network: ControlledNetwork, command: (client: Client) => Promise<void>) {
   const { seed = "control", layout = "full", nodes = 3, k = 15, f = 0.4, maySplit = false } = network;
   let skips = 0;

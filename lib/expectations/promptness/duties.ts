@@ -40,7 +40,7 @@ export function* blocksPassedOn({ plan, events, window, calms }: Scene): Iterabl
   for (const { from, to, peers, soundSince } of calms) {
     for (const [node, neighbours] of peers) {
       const own = views.get(node) ?? [];
-      // Start with a view from slightly after the period's start, because an earlier one may date from before a wipe.
+      // Skip the node's first reports of its tip in this period. They may show a chain that a wipe has since removed.
       const first = viewAt(own, from + SEEN_MS.least);
       for (const view of own.filter((one) => one === first || one.t > from + SEEN_MS.least)) {
         const since = Math.max(from, view.t);

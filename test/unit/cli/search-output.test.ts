@@ -86,13 +86,17 @@ test("the other symptoms of a bug are counted in the terminal, and named on the 
   assert.match(folded ?? "", /^<details>/);
 });
 
-test("in a comparison, a bug's symptom is judged separately if the bug is accepted or also in the old build, or if another shard saw the symptom alone", () => {
+test("a symptom gets its own verdict if its bug doesn't fail the comparison", () => {
   const own = outcomeWith([finding(1), TIP]);
   assert.equal(comparedVerdict({ ...own, accept: ["finding 1"] }).verdict, "inconclusive");
   assert.equal(
     comparedVerdict(joinOutcomes([own, { ...outcomeWith([]), oldFaults: ["finding 1"] }])).verdict,
     "inconclusive",
   );
+});
+
+test("a symptom gets its own entry if another shard saw it without its bug", () => {
+  const own = outcomeWith([finding(1), TIP]);
   const alone = outcomeWith([{ state: "undecided", name: TIP.name }]);
   assert.equal(linesOf(joinOutcomes([own, alone]))[0], "FAILED  1 new bug, and 1 undecided");
 });

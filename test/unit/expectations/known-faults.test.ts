@@ -190,7 +190,7 @@ test("a known bug of old releases counts as new in a build from source", () => {
   assert.deepEqual(["0.2.2+abcdef0", "0.0.0+abcdef0", "0.3.0"].map(on), ["passed", "failed", "failed"]);
 });
 
-test("a fixed bug counts as new in a build from source that uses the configuration format of a release with the fix", () => {
+test("a known bug fails the run if the build is treated as a release that has fixed the bug", () => {
   const on = (treatedAs: string) => {
     const recording = recorded().at(0, "build.found", { version: "0.0.0+1234567", treatedAs });
     return judged([fall()], { ...FAULT, fixedIn: "0.4.0-rc.2" }, recording).outcome;

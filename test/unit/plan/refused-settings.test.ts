@@ -130,7 +130,7 @@ const cases: readonly Case[] = [
     ],
     problems: [
       ":5 NR-PLAN-IMPOSSIBLE 1110 transactions per block don't fit: a block holds 1024 | Use a rate of at most 1024 per block.",
-      ":5 NR-PLAN-IMPOSSIBLE the stages last 150s, but the drive lasts only 60s | Use a run of at least 150s, or shorter stages.",
+      ":5 NR-PLAN-IMPOSSIBLE the stages last 150s, but the run lasts only 60s | Use a run of at least 150s, or shorter stages.",
     ],
   },
   {
@@ -153,7 +153,7 @@ const cases: readonly Case[] = [
       ".transactionsWith((txs) => txs.findLimit({ percentile: 95, within: '10s', from: 1, to: 20 }))",
     ],
     problems: [
-      ':5 NR-PLAN-IMPOSSIBLE the search tries up to 9 rates and may take 4230s, but the drive lasts only 60s | Use withRunDuration("71m"), a shorter time until inclusion, a narrower range, or a lower precision.',
+      ':5 NR-PLAN-IMPOSSIBLE the search tries up to 9 rates and may take 4230s, but the run lasts only 60s | Use withRunDuration("71m"), a shorter time until inclusion, a narrower range, or a lower precision.',
     ],
   },
   {

@@ -178,7 +178,7 @@ function tooLongASearch(
   const { probes, totalMs } = limitTimes(limit, per, consensus.slotMs, blockIntervalMs);
   if (durationMs >= totalMs) return [];
   const written = Math.ceil(totalMs / timeScale / 60_000);
-  const message = `the search tries up to ${probes} rates and may take ${formatDuration(Math.ceil(totalMs / 1_000) * 1_000)}, but the drive lasts only ${formatDuration(durationMs)}`;
+  const message = `the search tries up to ${probes} rates and may take ${formatDuration(Math.ceil(totalMs / 1_000) * 1_000)}, but the run lasts only ${formatDuration(durationMs)}`;
   const hint = `Use withRunDuration("${written}m"), a shorter time until inclusion, a narrower range, or a lower precision.`;
   return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.limit", message, hint }];
 }
@@ -188,7 +188,7 @@ function tooLong(stages: readonly LoadStage[], { durationMs, timeScale }: Plan):
   const length = sumBy(stages, ({ forMs }) => forMs);
   // Allow 1 ms for rounding errors from the profile's time scale.
   if (length <= durationMs + 1) return [];
-  const message = `the stages last ${formatDuration(length)}, but the drive lasts only ${formatDuration(durationMs)}`;
+  const message = `the stages last ${formatDuration(length)}, but the run lasts only ${formatDuration(durationMs)}`;
   const hint = `Use a run of at least ${durationToWrite(length, timeScale)}, or shorter stages.`;
   return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.stages", message, hint }];
 }

@@ -426,7 +426,7 @@ test("shrinking says that it stopped because the user edited the scenario", asyn
   assert.equal(second[1].shrunk?.end, "edited");
 });
 
-test("a finding from an earlier search doesn't absorb a new failure as a symptom, and its .fail mark doesn't hide a bug that has its own saved scenario", async (t) => {
+test("a saved finding doesn't hide another bug that occurs in the same trial, even if the finding is marked with .fail", async (t) => {
   const { begin } = await searches(t);
   const [lead, follower] = [afterRestart("ledger", 6_000), afterRestart("logs", 6_500)];
   const first = begin();
