@@ -86,7 +86,12 @@ export type ChainFeature =
   | "channels"
   /** A channel holds the deposited notes themselves, rather than just a balance. */
   | "channel-notes"
+  /** The signatures of a channel's keys are a list, in which a client can repeat one. */
+  | "signature-lists"
+  /** A client can write any transfer, also one that spends a pending note, or that no honest wallet would prove. */
+  | "open-notes"
   | "declarations"
+
   /** No two declarations share a provider or a ZK key. */
   | "unique-providers"
   /** The withdrawal of a declaration names the locked note. */

@@ -56,9 +56,12 @@ export interface PeerLink {
   close(): Promise<void>;
 }
 
+/** How a node writes the messages of a download. */
+export type DownloadEncoding = "bincode" | "canonical";
+
 /** What the peer's process needs to reach a node. */
 export type PeerContact = { readonly host: string; readonly port: number } & (
-  | { readonly protocol: "libp2p" }
+  | { readonly protocol: "libp2p"; readonly encoding?: DownloadEncoding }
   /** `chain` is the id of the genesis. */
   | { readonly protocol: "embedded"; readonly chain: string }
 );

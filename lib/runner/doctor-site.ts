@@ -30,7 +30,7 @@ import {
   soloPlan,
 } from "../nodes/logos/assumptions/bench.ts";
 import { START } from "../nodes/logos/files/files.ts";
-import { logosPeer } from "../nodes/logos/peer/rules.ts";
+import { peerFor } from "../nodes/logos/peer/rules.ts";
 import type { LogosProgram } from "../nodes/logos/program.ts";
 import type { NetworkPlan } from "../nodes/real/network.ts";
 import { refusalOf } from "../nodes/real/program.ts";
@@ -87,7 +87,7 @@ export async function onSite<T>(
   // No exit handler is needed, because the next call to the process reports that it has gone.
   const peer = new PeerProcess({ spawner: place.guardian, folder, clock }, () => undefined);
   cleanup.defer(() => peer.remove());
-  const joinPeer = ({ bound }: BenchProcess) => peer.join(logosPeer, bound, signal);
+  const joinPeer = ({ bound }: BenchProcess) => peer.join(peerFor(program.dialect), bound, signal);
   cleanup.defer(() => over.abort("the trial is over"));
   const files = { chain: await program.define(plan, binding), binding, blendRefusal };
   const time = { clock, wallNow: wall };

@@ -54,6 +54,13 @@ const RULES = {
   "chain-moves": chainMoves,
 } satisfies Record<string, Rule>;
 
+function* answersAreKnown({ all }: Parameters<Rule>[0]): Iterable<Violation> {
+  for (const { node, route, difference, t } of all("answer.unread")) {
+    const text = `${node} answers ${route} with a value that nomos-run doesn't know, so no check judges that value: ${difference}`;
+    yield { kind: "unknown-value", text, node, atMs: t, fields: { route } };
+  }
+}
+
 /** The rules whose breach is a warning. */
 const WARNINGS: readonly Rule[] = [
   noServerErrors,
@@ -61,6 +68,7 @@ const WARNINGS: readonly Rule[] = [
   providersSeemActive,
   peersStayConnected,
   walletsAnswerAtOnce,
+  answersAreKnown,
 ];
 
 /** @param isPaceReported returns true if another expectation already reports that the chain is too slow */

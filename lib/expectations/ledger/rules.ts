@@ -5,7 +5,14 @@
  */
 
 import { type HeaderId, type NoteId, type NotePublicKey, type TxHash, ZERO_ID } from "../../model/chain/types.ts";
-import type { DecodedBlock, DecodedTx, LedgerPart, NewNote, Operation } from "../../model/node/chain-ledger.ts";
+import type {
+  DecodedBlock,
+  DecodedTx,
+  LedgerPart,
+  NewNote,
+  Operation,
+  SpentRoot,
+} from "../../model/node/chain-ledger.ts";
 import {
   type BlockPlace,
   blockText,
@@ -67,6 +74,7 @@ class Draft {
   #tx: Inclusion | null = null;
   #incoming = 0n;
   #outgoing = 0n;
+  readonly #ownNotes = new Set<NoteId>();
 
   constructor(parent: ModelState, block: DecodedBlock) {
     this.#parent = parent;
@@ -85,6 +93,7 @@ class Draft {
     this.#tx = { tx: id, block: this.#place };
     this.#incoming = 0n;
     this.#outgoing = 0n;
+    this.#ownNotes.clear();
     const before = this.#included.get(id) ?? this.#parent.included.get(id);
     if (before) this.#breach(null, "included-twice", `was already included in ${blockText(before.block)}`);
     this.#included.set(id, this.#tx);
@@ -102,6 +111,8 @@ class Draft {
   apply(operation: Operation): void {
     switch (operation.type) {
       case "transfer":
+        if (operation.root) this.#checkRoot(operation.root, operation.inputs);
+
         for (const id of operation.inputs) this.#incoming += this.#spend(id, operation.signer);
         for (const note of operation.outputs) this.#outgoing += this.#create(note);
         return;
@@ -141,6 +152,23 @@ class Draft {
     }
   }
 
+  /** A transfer of private notes proves that its inputs are under a root. The notes of its own transaction count too. */
+  #checkRoot({ height, window }: SpentRoot, inputs: readonly NoteId[]): void {
+    if (height === null)
+      return this.#breach(null, "unknown-root", "spends from a root that no earlier block of its chain has");
+    if (this.#place.height > height + 1 + window) {
+      const does = `spends from the root of height ${height}, which was replaced more than ${window} blocks ago`;
+      this.#breach(null, "root-too-old", does);
+    }
+    const young = inputs.find((id) => !this.#ownNotes.has(id) && (this.#notes.get(id)?.madeIn.height ?? 0) > height);
+    if (young)
+      this.#breach(
+        "notes",
+        "note-too-young",
+        `spends note ${young}, which the root of height ${height} doesn't have yet`,
+      );
+  }
+
   /** Returns the note's value. */
   #spend(id: NoteId, signer?: NotePublicKey): bigint {
     const note = this.#notes.get(id);
@@ -167,6 +195,7 @@ class Draft {
     if (this.#notes.has(id)) this.#breach("notes", "note-created-twice", `creates note ${id}, which exists already`);
     const note = { id, owner, value, madeIn: this.#place };
     this.#notes.set(id, note);
+    this.#ownNotes.add(id);
     const gains = this.#gains.get(owner);
     if (gains) gains.push(note);
     else this.#gains.set(owner, [note]);
@@ -209,8 +238,9 @@ class Draft {
     if (this.#declarations.get(id)?.isWithdrawn === false) {
       this.#breach("declarations", "declared-twice", `makes declaration ${id}, which exists already`);
     }
-    if (!this.#notes.has(note)) this.#breach("notes", "locked-unknown-note", `locks note ${note}, which doesn't exist`);
-    this.#locked = this.#locked.set(note, this.#place);
+    if (note && !this.#notes.has(note))
+      this.#breach("notes", "locked-unknown-note", `locks note ${note}, which doesn't exist`);
+    if (note) this.#locked = this.#locked.set(note, this.#place);
     this.#declarations = this.#declarations.set(id, { note, nonce: null, isWithdrawn: false, changedIn: this.#place });
   }
 
@@ -225,7 +255,7 @@ class Draft {
     }
     const isWithdrawn = before.isWithdrawn || type === "withdraw";
     // The note is unlocked only some epochs later. The model doesn't track epochs, so it unlocks the note at once.
-    if (isWithdrawn) this.#locked = this.#locked.delete(before.note);
+    if (isWithdrawn && before.note) this.#locked = this.#locked.delete(before.note);
     this.#declarations = this.#declarations.set(id, { ...before, nonce, isWithdrawn, changedIn: this.#place });
   }
 

@@ -29,7 +29,7 @@ export interface ModelChannel {
 }
 
 export interface ModelDeclaration {
-  readonly note: NoteId;
+  readonly note: NoteId | undefined;
   /** Null until an operation gives a nonce. */
   readonly nonce: number | null;
   readonly isWithdrawn: boolean;

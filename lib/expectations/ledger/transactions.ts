@@ -68,7 +68,7 @@ function mayHaveComeLate({ name, activity, timeline }: Visit, { tx, block }: Inc
 }
 
 function wrongStatus(visit: Visit, tx: TxHash, status: TxStatus | undefined): Doubt[] {
-  if (!status || status.type === "pending") return [];
+  if (!status || status.type === "pending" || status.type === "unread") return [];
   const { state, ledger } = visit;
   const block = state.included.get(tx)?.block;
   const said = status.type === "in-block" ? status.block : null;

@@ -163,7 +163,8 @@ export interface Commitments {
 
 /** The state of a transaction at a node. */
 export type TxStatus =
-  | { readonly type: "pending" | "unknown" }
+  /** `retained`: the mempool has given it up, but still knows it. `unread`: the node's answer has an unknown value. */
+  | { readonly type: "pending" | "unknown" | "retained" | "unread" }
   | { readonly type: "in-block"; readonly block: HeaderId };
 
 /** The response of `GET /cryptarchia/info`. */

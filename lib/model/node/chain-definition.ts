@@ -45,6 +45,20 @@ const mining = v.object({
 });
 export type MiningSettings = v.InferOutput<typeof mining>;
 
+const era = v.object({
+  /** The epoch with which the era begins. */
+  epoch: from(1),
+  uncleWindow: v.optional(from(1)),
+  /** The most transactions of a block, and the most bytes that they may take. */
+  blockTransactions: v.optional(from(1)),
+  blockBytes: v.optional(from(1)),
+  /** The least value with which a provider can be declared. */
+  minStake: v.optional(from(1)),
+  /** Patch that is merged into the era's parameters. */
+  patch: v.optional(patch),
+});
+export type Era = v.InferOutput<typeof era>;
+
 export const TESTNET_NAMES = ["testnet-0.2", "testnet-0.3"] as const;
 type TestnetName = (typeof TESTNET_NAMES)[number];
 
@@ -69,6 +83,8 @@ export const ChainDefinitionSchema = v.object({
   blend: v.optional(blend),
   epoch: v.optional(epoch),
   mining: v.optional(mining),
+  /** The eras after the first, in order. Each keeps the parameters of the one before, unless it sets them. */
+  eras: v.optional(v.array(era)),
   /**
    * For a genesis in the future: the time from when the run reserves its addresses until slot 0. Profiles don't scale
    * it.

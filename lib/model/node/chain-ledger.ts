@@ -17,6 +17,14 @@ export interface NewNote {
 export const LEDGER_PARTS = ["notes", "channels", "declarations"] as const;
 export type LedgerPart = (typeof LEDGER_PARTS)[number];
 
+/** The root of commitments that a transfer of private notes spends from. */
+export interface SpentRoot {
+  /** The height of the last block of the chain that has this root; null if none has it. */
+  readonly height: number | null;
+  /** The number of blocks for which a root stays valid after a block has replaced it. */
+  readonly window: number;
+}
+
 export type Operation =
   /** Spends and creates notes. `signer` is set if the proof shows whose notes they must be. */
   | {
@@ -24,6 +32,7 @@ export type Operation =
       readonly inputs: readonly NoteId[];
       readonly outputs: readonly NewNote[];
       readonly signer?: NotePublicKey;
+      readonly root?: SpentRoot;
     }
   /** Moves notes from their wallet into a channel. */
   | {
@@ -55,7 +64,8 @@ export type Operation =
   | {
       readonly type: "declare";
       readonly declaration: string;
-      readonly note: NoteId;
+      /** Absent if the declaration spends its stake instead of locking it. */
+      readonly note?: NoteId;
       /** Other ids that a build may give this declaration. */
       readonly aliases?: readonly string[];
     }

@@ -64,6 +64,8 @@ export const CHAIN_RULE_EVENTS = {
   "node.altered": v.object(ofStart),
   /** The node answered a valid request with a status of 500 or more. Recorded once for each start and route. */
   "node.erred": v.object({ ...ofStart, route: v.string(), status: int, text: v.string() }),
+  /** An answer had a value that nomos-run doesn't know, so one of its facts is unknown. Recorded once for each route. */
+  "answer.unread": v.object({ node: id, route: v.string(), difference: v.string() }),
   /** Two neighbours had no connection, so the runner told `node` to dial `peer`. */
   "peer.redialled": v.object({ node: id, peer: id }),
   /** The node couldn't report a balance, because its wallet hadn't processed the tip yet. The runner may ask again. */

@@ -69,6 +69,8 @@ export interface Transport {
    * Called if an answer lacks a field or has one of the wrong type. Set only if the node's version may be the cause.
    */
   onUnknownForm?(route: string, difference: string): void;
+  /** Called if a part of an answer was left out because of its unknown value. Without this, such an answer is invalid. */
+  onUnknownValue?(route: string, difference: string): void;
   /** Called for an answer whose status isn't 2xx, because such a status may also be due to the node's version. */
   onRefusal?(route: string, response: NodeResponse): void;
   /** Closes the connections to the node. */

@@ -41,7 +41,7 @@ export interface ChainKind extends NamedProgram {
    * The settings of `chainWith` that these nodes support. A delayed genesis isn't listed, because every chain supports
    * it.
    */
-  readonly chainSettings?: readonly ("publicNetwork" | "blend" | "epoch" | "mining" | "deploymentPatch")[];
+  readonly chainSettings?: readonly ("publicNetwork" | "blend" | "epoch" | "mining" | "eras" | "deploymentPatch")[];
   /**
    * The node settings that a scenario can pass to `chainWith({ settings })` for this kind, each with the values that a
    * search tries.

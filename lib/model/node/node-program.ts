@@ -4,6 +4,7 @@
  * node.
  */
 
+import type { Clock } from "../../core/clock.ts";
 import type { CodedError } from "../../core/errors.ts";
 import type { Binding, BoundNode } from "../backend/binding.ts";
 import type { Capability } from "../backend/capability.ts";
@@ -68,6 +69,10 @@ export interface BindContext {
   receiveMetrics(): Promise<MetricsUrlOf | null>;
   /** Ends the run with an error. Call it if the run can't understand the nodes' API. Absent if there is no run. */
   giveUp?(error: CodedError): void;
+  /** The run's clock. Absent if there is no run. */
+  readonly clock?: Clock;
+  /** Counts how often a node has lost stored state so far. Absent if there is no run. */
+  wipesOf?(node: string): number;
   /** Records what the clients see. Absent if there is no run. */
   readonly events?: EventSink;
 }

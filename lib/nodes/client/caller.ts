@@ -3,7 +3,7 @@ import { type Route, readAnswer, writeRequest } from "../../model/chain/http/rou
 import type { HeaderId } from "../../model/chain/types.ts";
 import type { CallOptions, NodeResponse, Transport } from "../../model/node/node-client.ts";
 import { StatusError } from "../../model/node/status-error.ts";
-import { type AnswerForm, unknownForm } from "./unknown-form.ts";
+import { type AnswerForm, readKnownParts, unknownForm } from "./unknown-form.ts";
 
 export const DEFAULT_TIMEOUT_MS = 5_000;
 
@@ -77,6 +77,14 @@ export class Caller {
     try {
       return { value: readAnswer(route, response.text) };
     } catch (error) {
+      const known = this.transport.onUnknownValue && readKnownParts<A>(route, response.text);
+      if (known) {
+        this.transport.onUnknownValue?.(
+          `${method} ${route.path}`,
+          unknownForm(route, response.text) ?? errorText(error),
+        );
+        return known;
+      }
       const difference = this.tellForm(route, response.text);
       // If a route has several response formats, the schema's error doesn't name a field. Report how the response
       // differs from the closest format instead.

@@ -32,6 +32,33 @@ export function unknownForm({ answer }: AnswerForm, text: string): string | null
   return input === undefined ? `${field} is missing` : `${field} is ${received.slice(0, 80)}, not ${expected}`;
 }
 
+/**
+ * Reads an answer without the values that its route doesn't know. For each, it leaves out the smallest part that the
+ * route can do without. Returns null if the answer lacks a field, or if the route needs one of those values.
+ */
+export function readKnownParts<A>({ answer }: AnswerForm, text: string): { readonly value: A } | null {
+  const json = v.safeParse(v.pipe(v.string(), v.parseJson()), text);
+  if (!answer.codec || !json.success) return null;
+  const tried = new Set<string>();
+  for (;;) {
+    const read = v.safeParse(answer.codec.schema, json.output);
+    if (read.success) return { value: read.output as A };
+    for (const { issue, path } of read.issues.map((one) => deepest(one, []))) {
+      // A part that is still wrong after it was left out is required, so leave out what contains it.
+      const isKey = issue.path?.at(-1)?.origin === "key" && issue.input !== undefined;
+      const isFirst = !tried.has(path.join());
+      if (isFirst && (issue.input === undefined || (issue.kind !== "schema" && !isKey))) return null;
+      const part = isFirst ? path : path.slice(0, -1);
+      if (part.length === 0) return null;
+      tried.add(part.join());
+      const holder = part.slice(0, -1).reduce((outer, key) => Reflect.get(Object(outer), String(key)), json.output);
+      // An unknown key of a map is no entry of it. Any other part stays as a gap, so that it can't go unnoticed.
+      if (isKey) Reflect.deleteProperty(Object(holder), String(part.at(-1)));
+      else Reflect.set(Object(holder), String(part.at(-1)), undefined);
+    }
+  }
+}
+
 /** If several formats are known, the one that matched most deeply shows best what has changed. */
 function deepest(issue: Issue, above: readonly unknown[]): Located {
   const path = [...above, ...(issue.path ?? []).map(({ key }) => key)];

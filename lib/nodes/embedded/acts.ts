@@ -20,7 +20,7 @@ const NO_ROOM = /^Mempool is (half )?full/;
 export function embeddedOperations({ seed, wallets }: Plan): ChainOperations {
   const owners = new Map((wallets.named ?? []).map(({ name }) => walletNamed(seed, name)).map((one) => [one.pk, one]));
   return {
-    features: [],
+    features: ["open-notes"],
     limits: {
       inputs: MAX_COUNT,
       outputs: MAX_COUNT,

@@ -10,6 +10,7 @@ import { readEnvironment } from "../../plan/environment.ts";
 import { checkoutOf } from "../../plan/topology/node-folders.ts";
 import { releaseFolder } from "../../plan/topology/programs.ts";
 import { checksumOf, type Variables } from "../real/ask-program.ts";
+import { type Dialect, isWhole } from "./dialect.ts";
 import type { ChainSource } from "./files/definition.ts";
 import { findProgram, type LogosProgram, PROGRAM } from "./program.ts";
 import { ceremonyOf } from "./unknown/ceremony.ts";
@@ -35,25 +36,33 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
   const { nodeVersion } = readEnvironment(env).values;
   const sourceFor = chainSources(request, env);
   const builds: Build[] = [];
-  for (const { name, source: place = usual } of wanted) {
+  const find = async ({ name, source: place = usual }: Partial<PlannedProgram>, dialect?: Dialect): Promise<Build> => {
     const image = place?.type === "image" ? { name: place.name, runId, run } : undefined;
     try {
       const settings = { path: pathOf(place, env), image, version: nodeVersion, keepsKnown: name !== undefined };
       const source = await sourceFor(place);
-      const program = await findProgram({ ...settings, source }, env);
+      const program = await findProgram({ ...settings, source, ...(dialect && { dialect }) }, env);
       const executable = { path: program.path, ...(image && { image: image.name }) };
-      const untried = program.treatedAs === undefined ? {} : { isUntried: true, treatedAs: program.treatedAs };
+      const treatedAs = program.treatedAs ?? program.leadsTo;
       const named = name && {
         name,
         version: program.fullVersion,
-        ...untried,
+        ...(program.treatedAs !== undefined && { isUntried: true }),
+        ...(treatedAs !== undefined && { treatedAs }),
         ...(source?.digest && { genesisDigest: source.digest }),
         ...(await checksumOf(program.path, image, env)),
       };
-      builds.push({ ...program, executable, ...(named && { named }) });
+      return { ...program, executable, ...(named && { named }) };
     } catch (thrown) {
       throw name === undefined ? thrown : inProgram(name, thrown, builds);
     }
+  };
+  for (const program of wanted) builds.push(await find(program));
+  // A build that runs beside an older generation continues that generation's chain, if it can.
+  const origins = builds.flatMap(({ dialect }) => (isWhole(dialect) ? [dialect.genesis] : []));
+  for (const [index, { dialect }] of builds.entries()) {
+    const continues = isWhole(dialect) && dialect.continues;
+    if (continues && origins.includes(continues.older)) builds[index] = await find(wanted[index] ?? {}, continues.as);
   }
   return builds;
 }

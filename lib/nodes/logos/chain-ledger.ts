@@ -1,20 +1,21 @@
 import * as v from "valibot";
 import { BoundedMap } from "../../core/bounded-map.ts";
-import type { RunningNode } from "../../model/backend/cluster.ts";
+
 import { hex32Schema, u64Schema } from "../../model/chain/json.ts";
 import { type HeaderId, ZERO_ID } from "../../model/chain/types.ts";
-import type { Json } from "../../model/json.ts";
+
 import type { Account, ChainLedger, Funding, LedgerReader, NewNote } from "../../model/node/chain-ledger.ts";
-import type { CallOptions } from "../../model/node/node-client.ts";
+import type { CallOptions, NodeClient } from "../../model/node/node-client.ts";
 import type { Plan } from "../../model/plan.ts";
 import { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
-import { decodeBlock, decodeGenesis, WHOLE_BLOCK } from "./api/decode.ts";
+import { decodeBlock, WHOLE_BLOCK } from "./api/decode.ts";
 import { BLOCK_EVENTS, PRICES } from "./api/service-client.ts";
-import type { Dialect, KeyRule, NodeDialect } from "./dialect.ts";
+import { isAbleTo, type NodeDialect } from "./dialect.ts";
 import type { ChainFiles } from "./files/definition.ts";
-import { nodeKeys, underRule } from "./keys.ts";
+import { type KeyRule, nodeKeys, underRule } from "./keys.ts";
 import { channelTip, reasonOf } from "./ledger.ts";
+import { keeperOf, type PricingReader } from "./note-scheme.ts";
 import { patchesGas } from "./protocol.ts";
 import { DECLARATIONS } from "./services.ts";
 import { noteAliases, withOwnIds } from "./transactions/declaration-ids.ts";
@@ -26,16 +27,12 @@ export const HOLDINGS = get(
   v.object({ tip: hex32Schema, balance: u64Schema, notes: v.optional(v.record(hex32Schema, u64Schema)) }),
 );
 export const PENDING = get("/mempool/view", v.array(hex32Schema));
-const genesisSchema = v.object({
-  mantle_tx: v.object({ ops: v.array(v.object({ opcode: v.number(), payload: v.unknown() })) }),
-});
-
 /** Prices are cached for this many blocks, because a block's children need its prices too. */
 const PRICED_BLOCKS = 64;
 
 interface Network {
   readonly plan: Plan;
-  readonly dialect: Dialect | NodeDialect;
+  readonly dialect: NodeDialect;
   readonly chain: ChainFiles;
   readonly onFunded: (listener: (funding: Funding) => void) => void;
 }
@@ -45,15 +42,15 @@ const RESERVED_BLOCKS = 10;
 
 /** Describes a chain of `logos-blockchain-node` to the model of the ledger. */
 export function logosLedger({ plan, dialect, chain, onFunded }: Network): ChainLedger {
-  const genesis = decodeGenesis(genesisOps(parseYaml(chain.deployment, "the deployment file")));
+  const genesis = dialect.notes.genesisOf(parseYaml(chain.deployment, "the deployment file"));
   const minted = genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
-  const accounts = accountsOf(plan, dialect.keyRule);
+  const accounts = accountsOf(plan, dialect.notes.keyRule);
   const prices: Prices = new BoundedMap(PRICED_BLOCKS);
   const isKnownBuild = chain.genesisId !== null;
   const hasUsualGas = isKnownBuild && !patchesGas(plan);
   // Release 0.2.0 reserves no notes. A patch or another program may change how long a reservation lasts.
   const isUsual = !plan.programs && !plan.topology.nodes.some(({ configPatch }) => configPatch);
-  const reservesNotes = isUsual && "layout" in dialect && !dialect.layout.hasRetention;
+  const reservesNotes = isUsual && isAbleTo(dialect, "fees") && !dialect.notes.keep;
   const aliases = new Map<string, string>();
   noteAliases(genesis, aliases);
   return {
@@ -61,24 +58,17 @@ export function logosLedger({ plan, dialect, chain, onFunded }: Network): ChainL
     accounts,
     mempoolKnowsChain: false,
     hasRewards: true,
-    declarationsLapse: !("layout" in dialect) || dialect.layout.hasRetention === true,
+    declarationsLapse: !isAbleTo(dialect, "fees"),
     ...(!hasUsualGas && { limits: "fees are not judged, because this build may count gas differently" }),
     ...(reservesNotes && { reservedBlocks: RESERVED_BLOCKS }),
     onFunded,
     readerOf(node) {
-      const asked = readerOf(node, hasUsualGas ? prices : null);
-      const reader = withOwnIds(asked, new Caller(node.planned.name, node.client.transport), aliases);
+      const caller = new Caller(node.planned.name, node.client.transport);
+      const reader = withOwnIds(readerOf(caller, node.client, hasUsualGas ? prices : null), caller, aliases);
       const own = accounts.filter(({ keeper }) => keeper === node.planned.name);
       return isKnownBuild ? reader : { ...reader, whyForeign: (options) => whyForeign(reader, own, minted, options) };
     },
   };
-}
-
-/** Finds the genesis transaction, whose place in the file differs between builds. */
-export function genesisOps(part: Json): v.InferOutput<typeof genesisSchema>["mantle_tx"]["ops"] {
-  if (typeof part !== "object" || part === null) return [];
-  const parsed = v.safeParse(genesisSchema, part);
-  return parsed.success ? parsed.output.mantle_tx.ops : Object.values(part).flatMap(genesisOps);
 }
 
 function accountsOf(plan: Plan, rule: KeyRule): Account[] {
@@ -114,8 +104,7 @@ async function whyForeign(
 
 type Prices = Map<HeaderId, Promise<{ execution_base_gas_price: number; storage_gas_price: number } | null>>;
 
-function readerOf({ planned, client }: RunningNode, known: Prices | null): LedgerReader {
-  const caller = new Caller(planned.name, client.transport);
+export function readerOf(caller: Caller, client: NodeClient, known: Prices | null): LedgerReader {
   const pricesAfter = (tip: HeaderId, options: CallOptions) => {
     const ask = async () => {
       // Ignore errors, because a block can be replayed without its prices. If the node is down, the request for the
@@ -127,19 +116,25 @@ function readerOf({ planned, client }: RunningNode, known: Prices | null): Ledge
     if (prices) known?.set(tip, prices);
     return prices;
   };
-  return {
+  const reader: PricingReader = {
+    async prices({ id, parent }, isLive, options) {
+      const [before, after] = await Promise.all(
+        (isLive ? [parent, id] : []).map(async (tip) => pricesAfter(tip, options)),
+      );
+      // The execution price changes after a block's transactions, and the storage price changes before them.
+      return before && after
+        ? { execution: before.execution_base_gas_price, storage: after.storage_gas_price }
+        : undefined;
+    },
+
     async block(id, isLive, options) {
       const [block, events] = await Promise.all([
         caller.find(WHOLE_BLOCK, { id }, options),
         caller.find(BLOCK_EVENTS, { id }, options),
       ]);
       if (!block) return null;
-      const tips = isLive ? [block.header.parent_block, id] : [];
-      const [before, after] = await Promise.all(tips.map(async (tip) => pricesAfter(tip, options)));
-      // The execution price changes after a block's transactions, and the storage price changes before them.
-      const prices = before &&
-        after && { execution: before.execution_base_gas_price, storage: after.storage_gas_price };
-      return decodeBlock(block, events?.flat() ?? [], prices ?? undefined);
+      const prices = await reader.prices({ id, parent: block.header.parent_block }, isLive, options);
+      return decodeBlock(block, events?.flat() ?? [], prices);
     },
 
     async holdings(pk, tip, options) {
@@ -167,4 +162,5 @@ function readerOf({ planned, client }: RunningNode, known: Prices | null): Ledge
       return listed && new Map(standing);
     },
   };
+  return { ...reader, ...keeperOf(caller)?.reader(caller, reader) };
 }

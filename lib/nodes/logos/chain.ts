@@ -1,20 +1,22 @@
 import { must } from "../../core/errors.ts";
 import { NO_GENESIS } from "../../model/chain/genesis.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
-import type { KeptWallets, NodeChain } from "../../model/node/node-chain.ts";
+import type { KeptWallets, NamedWallets, NodeChain } from "../../model/node/node-chain.ts";
 import type { Plan } from "../../model/plan.ts";
 import { occupancy } from "../real/lottery.ts";
 import { evictedIn, proposalIn } from "../real/proposals.ts";
 import { createLogosServices } from "./api/client.ts";
 import { LOGOS_SAMPLES } from "./api/samples.ts";
-import type { KeyRule } from "./dialect.ts";
-import { nodeKeys, underRule } from "./keys.ts";
-import { logosPeer } from "./peer/rules.ts";
+import type { NodeDialect } from "./dialect.ts";
+import { type KeyRule, nodeKeys, underRule } from "./keys.ts";
+import type { NoteScheme } from "./note-scheme.ts";
+import { logosPeer, peerFor } from "./peer/rules.ts";
 import { logosProtocol } from "./protocol.ts";
 import { logosOperations } from "./transactions/acts.ts";
-import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./transactions/wallets.ts";
+import { OPEN_NOTES } from "./transactions/open-notes.ts";
+import { feeNotes, namedKey, walletKeys } from "./transactions/wallets.ts";
 
-/** The chain of `logos-blockchain-node`. */
+/** The parts of the chain that don't depend on the build. */
 export const logosChain: NodeChain = {
   predictableMessageIds: false,
   sharesStake: true,
@@ -29,27 +31,44 @@ export const logosChain: NodeChain = {
   evictedIn,
   da: () => null,
   genesis: () => NO_GENESIS,
-  keptWallets,
-  namedWallets: ({ seed }) => ({
-    hasFees: true,
-    hasDeposits: true,
-    keepsMempool: true,
-    // A transaction has at most 255 operations. One is reserved for a message or a deposit, and the other 254 can be
-    // transfers.
-    maxInputs: 254 * INPUTS_PER_TRANSFER,
-    keyOf: (name) => namedKey(seed, name).public,
-    secretOf: (name) => namedKey(seed, name).secret,
-    feeKeyOf: (name) => nodeKeys(seed, name).fees.public,
-    at: (client) => must(client.ledger, "the ledger of a logos node"),
-  }),
-  operations: (plan) => logosOperations(plan),
   peer: () => logosPeer,
   routes: () => LOGOS_SAMPLES,
   // Wrap the call, so that the client's module is loaded only on first use. The command `plan` must not load it.
   services: (node, transport, signal) => createLogosServices(node, transport, signal),
 };
 
-export function keptWallets(plan: Plan, rule: KeyRule = "direct"): KeptWallets {
+/**
+ * Returns the chain of `logos-blockchain-node`.
+ * @param dialectOf returns the format of a plan's build, once the build is known
+ */
+export function chainOfBuild(dialectOf: (plan: Plan) => NodeDialect | undefined): NodeChain {
+  const notesOf = (plan: Plan) => dialectOf(plan)?.notes ?? OPEN_NOTES;
+  return {
+    ...logosChain,
+    keptWallets: (plan) => keptWallets(plan, notesOf(plan).keyRule),
+    namedWallets: (plan) => namedWallets(plan, notesOf(plan)),
+    peer(plan) {
+      const dialect = dialectOf(plan);
+      return dialect ? peerFor(dialect) : logosPeer;
+    },
+    operations: (plan) => logosOperations(plan, notesOf(plan)),
+  };
+}
+
+function namedWallets({ seed }: Plan, { keyRule, lacks, limits }: NoteScheme): NamedWallets {
+  return {
+    hasFees: true,
+    hasDeposits: !lacks.includes("channels"),
+    keepsMempool: true,
+    maxInputs: limits.transfers * limits.inputs,
+    keyOf: (name) => must(underRule([namedKey(seed, name)], keyRule)[0], "a key").public,
+    secretOf: (name) => namedKey(seed, name).secret,
+    feeKeyOf: (name) => nodeKeys(seed, name, keyRule).fees.public,
+    at: (client) => must(client.ledger, "the ledger of a logos node"),
+  };
+}
+
+function keptWallets(plan: Plan, rule: KeyRule): KeptWallets {
   let keys: KeptWallets["keys"] | undefined;
   return {
     serveLaterRuns: true,

@@ -1,10 +1,10 @@
 import { hexToBytes } from "../../core/bytes.ts";
 import { Writer } from "../../model/chain/encoding.ts";
 import type { Hex32 } from "../../model/chain/types.ts";
-import type { Json } from "../../model/json.ts";
+
 import { elementFromHex, elementHex } from "../real/keys.ts";
 import { FIELD } from "../real/poseidon2.ts";
-import type { Dialect, NodeDialect } from "./dialect.ts";
+
 import type { KeyedNode } from "./files/config.ts";
 import { blendAddressOf } from "./peering.ts";
 import { domainHash } from "./transactions/transaction.ts";
@@ -40,19 +40,6 @@ export function encodeDeclaration(declared: Declared): Uint8Array {
   return out.id(declared.provider_id).id(declared.zk_id).id(declared.note).finish();
 }
 
-/**
- * The names of the setting that gives a node its own declaration. The node needs the declaration to prove its activity.
- * Older nodes take only the declaration's id.
- */
-export type ProviderSetting = "declaration" | "declaration_id";
-
-/** Returns a provider's settings. The declaration's id is a guess, which the run corrects once the node lists it. */
-export function providerConfig(setting: ProviderSetting, node: KeyedNode, dialect: Dialect | NodeDialect): Json {
-  const declaration = declarationOf(node);
-  const idOf = "layout" in dialect && !dialect.layout.hasUncles ? earlyId : idOfDeclaration;
-  return { sdp: { [setting]: setting === "declaration" ? declaration : idOf(declaration) } };
-}
-
 /** Returns a declaration's id in the ledger model. Builds of August 2026 use the same id. */
 export function idOfDeclaration(provider: Provider): Hex32 {
   return domainHash(BLEND, hexToBytes(provider.provider_id), hexToBytes(provider.zk_id), encodeLocators(provider));
@@ -74,7 +61,7 @@ export function knownIdsOf(provider: Provider): Hex32[] {
   return [earlyId(provider), idOfDeclaration(provider), latest];
 }
 
-function encodeLocators(provider: Provider): Uint8Array {
+export function encodeLocators(provider: Provider): Uint8Array {
   const address = encodeLocator(provider);
   return new Writer().u8(1).u16(address.length).bytes(address).finish();
 }

@@ -2,7 +2,10 @@ import { deriveBytes } from "../../core/random.ts";
 import { fromLittleEndian } from "../../model/chain/scalars.ts";
 import { elementFromHex, elementHex, elementOf, type KeyPair, signingKey, zkKeyPair } from "../real/keys.ts";
 import { FIELD, permute } from "../real/poseidon2.ts";
-import type { KeyRule } from "./dialect.ts";
+
+/** A public key is the hash of its secret. With private notes, a nullifier key is an intermediate step between them. */
+export const KEY_RULES = ["direct", "nullifier"] as const;
+export type KeyRule = (typeof KEY_RULES)[number];
 
 const KDF = elementOf("KDF");
 const NULLIFIER_KDF = elementOf("NF_KDF_V1");
@@ -16,7 +19,12 @@ export const PADDING_KEY = "00".repeat(32);
 /** Derives a key pair from a secret field element. */
 export function zkKey(secret: bigint, rule: KeyRule = "direct"): KeyPair {
   if (rule === "direct") return zkKeyPair(KDF, secret);
-  return { ...zkKeyPair(KDF, permute([NULLIFIER_KDF, secret, 0n])[0]), secret: elementHex(secret) };
+  return { ...zkKeyPair(KDF, nullifierKey(secret)), secret: elementHex(secret) };
+}
+
+/** Returns the key that makes the nullifiers of private notes, and with which they enter the lottery. */
+export function nullifierKey(secret: bigint): bigint {
+  return permute([NULLIFIER_KDF, secret, 0n])[0];
 }
 
 /** Returns key pairs with the same secrets, and the public keys that this rule gives. */

@@ -6,8 +6,8 @@ import type { ValidationError } from "../../model/validation-error.ts";
 import type { Variables } from "../real/ask-program.ts";
 import { createLogosClient } from "./api/client.ts";
 import { givingUp } from "./api/request-forms.ts";
-import { keptWallets, logosChain } from "./chain.ts";
-import type { KeyRule } from "./dialect.ts";
+import { chainOfBuild } from "./chain.ts";
+import type { NodeDialect } from "./dialect.ts";
 import { logosTasks, prepareLogos } from "./files/prepare.ts";
 import { LOGOS_SETTINGS, logosRanges, settingsValidationErrors } from "./files/settings.ts";
 import { LOGOS_KNOWN_FAULTS } from "./known-faults.ts";
@@ -34,17 +34,30 @@ const PLANNED_KEYS: Readonly<Record<string, string>> = {
   genesis_block: "The genesis follows from the stakes, the wallets, and the options blend and genesisIn of chainWith.",
 };
 
+const SAME_IN_ERAS = "Leave it out: a run needs the same value in all eras.";
+
 /** Refuses a deployment patch that changes what the plan states, because the run would be judged by the wrong values. */
 function plannedKeyValidationErrors({ chain }: Plan): ValidationError[] {
-  const keys = new Set([...leavesOf(chain?.deploymentPatch)].flatMap(([path]) => path.split(".")));
-  return Object.entries(PLANNED_KEYS)
-    .filter(([key]) => keys.has(key))
-    .map(([key, hint]) => ({
-      code: "NR-PLAN-VALUE",
-      path: "chain.deploymentPatch",
-      message: `deploymentPatch changes ${key}, but the run is judged by the plan's value`,
-      hint,
-    }));
+  const patches = [
+    { path: "chain.deploymentPatch", name: "deploymentPatch", patch: chain?.deploymentPatch, planned: PLANNED_KEYS },
+    ...(chain?.eras ?? []).map(({ epoch, patch }) => ({
+      path: "chain.eras",
+      name: `the era of epoch ${epoch}`,
+      patch,
+      planned: Object.fromEntries([...Object.keys(PLANNED_KEYS), "learning_rate"].map((key) => [key, SAME_IN_ERAS])),
+    })),
+  ];
+  return patches.flatMap(({ path, name, patch, planned }) => {
+    const keys = new Set([...leavesOf(patch)].flatMap(([leaf]) => leaf.split(".")));
+    return Object.entries(planned)
+      .filter(([key]) => keys.has(key))
+      .map(([key, hint]) => ({
+        code: "NR-PLAN-VALUE",
+        path,
+        message: `${name} changes ${key}, but the run is judged by the plan's value`,
+        hint,
+      }));
+  });
 }
 
 const ATTACHED = { label: "an attached logos-blockchain-node, whose version is unknown,", explains404: false };
@@ -56,12 +69,12 @@ const ATTACHED = { label: "an attached logos-blockchain-node, whose version is u
  * @param tools absent if the nodes can't have dev proofs
  */
 export function createLogosKind(env: Variables, path?: string, tools?: CopyTools): ChainKind {
-  // The wallets' public keys depend on the build, which only `prepare` sees.
-  const keyRules = new WeakMap<Plan, KeyRule>();
+  // The wallets' keys and operations depend on the build, which only `prepare` sees.
+  const dialects = new WeakMap<Plan, NodeDialect>();
   return {
     name: "logos",
-    chain: { ...logosChain, keptWallets: (plan) => keptWallets(plan, keyRules.get(plan)) },
-    chainSettings: ["publicNetwork", "blend", "epoch", "mining", "deploymentPatch"],
+    chain: chainOfBuild((plan) => dialects.get(plan)),
+    chainSettings: ["publicNetwork", "blend", "epoch", "mining", "eras", "deploymentPatch"],
     variedSettings: LOGOS_SETTINGS,
     safeRanges: logosRanges,
     knownFaults: LOGOS_KNOWN_FAULTS,
@@ -97,7 +110,7 @@ export function createLogosKind(env: Variables, path?: string, tools?: CopyTools
       tasksFor: (plan) => logosTasks(plan, env, path),
       async prepare(request) {
         const prepared = await prepareLogos(request, env, path, tools);
-        keyRules.set(request.plan, prepared.keyRule);
+        dialects.set(request.plan, prepared.dialect);
         return prepared;
       },
       attach: (_isForeign, giveUp = () => undefined) => ({

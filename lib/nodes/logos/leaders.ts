@@ -8,13 +8,13 @@ import type { NoteId, NotePublicKey } from "../../model/chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
 import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { NewNote } from "../../model/node/chain-ledger.ts";
-import type { Plan } from "../../model/plan.ts";
 import { stakeOwnerOf } from "../../model/twins.ts";
 import { elementFromHex, elementOf, type KeyPair } from "../real/keys.ts";
+import type { NetworkPlan } from "../real/network.ts";
 import { absorbed, EMPTY } from "../real/poseidon2.ts";
-import type { KeyRule } from "./dialect.ts";
-import { nodeKeys, underRule } from "./keys.ts";
-import { logosProtocol } from "./protocol.ts";
+
+import { type KeyRule, nodeKeys, nullifierKey, underRule } from "./keys.ts";
+import { isPlanned } from "./protocol.ts";
 import { createdNotes } from "./transactions/note-id.ts";
 import { walletKeys } from "./transactions/wallets.ts";
 
@@ -24,12 +24,14 @@ const GENESIS_EPOCHS = 2;
 
 interface Owner {
   readonly secret: string;
+  /** The key with which its notes enter the lottery. */
+  readonly stakingKey: bigint;
   /** The nodes that have the key. */
   readonly holders: Set<string>;
 }
 
 export class Leaders {
-  readonly #plan: Plan;
+  readonly #plan: NetworkPlan;
   readonly #owners = new Map<NotePublicKey, Owner>();
   /** The largest notes come first, because they win most slots. */
   readonly #genesis: readonly NewNote[];
@@ -37,13 +39,18 @@ export class Leaders {
   readonly #later = new Map<NoteId, NewNote>();
   #hasMatched = false;
 
-  constructor(plan: Plan, rule: KeyRule, genesis: readonly NewNote[]) {
+  constructor(plan: NetworkPlan, rule: KeyRule, genesis: readonly NewNote[]) {
     this.#plan = plan;
     this.#genesis = genesis.toSorted((a, b) => Number(b.value - a.value));
     const wallets = underRule(walletKeys(plan), rule);
     const keys = new Map(plan.topology.nodes.map(({ name }) => [name, nodeKeys(plan.seed, name, rule)]));
+    const stakingKeyOf = (secret: bigint) => (rule === "direct" ? secret : nullifierKey(secret));
     const hold = (node: string, { public: key, secret }: KeyPair) =>
-      getOrMake(this.#owners, key, () => ({ secret, holders: new Set<string>() })).holders.add(node);
+      getOrMake(this.#owners, key, () => ({
+        secret,
+        stakingKey: stakingKeyOf(elementFromHex(secret)),
+        holders: new Set<string>(),
+      })).holders.add(node);
     for (const [node, { stake, fees, blend }] of keys) {
       const shared = keys.get(stakeOwnerOf(plan, node))?.stake ?? stake;
       for (const pair of [stake, shared, fees, blend, ...wallets]) hold(node, pair);
@@ -59,7 +66,7 @@ export class Leaders {
    * Returns the nodes that have the key of a block's winning note. The list is empty if no note can have won the block,
    * and null if that is unknown. Call it once for each block, and after the block's parent.
    */
-  of({ slot, election }: BlockOutline): readonly string[] | null {
+  of({ slot, election }: Partial<BlockOutline> & Pick<BlockOutline, "slot">): readonly string[] | null {
     if (!election) return null;
     const found = this.#winnerOf(slot, elementFromHex(election.entropy));
     for (const transfer of election.transfers) {
@@ -76,7 +83,7 @@ export class Leaders {
     const start = absorbed([DOMAIN, BigInt(slot)], EMPTY);
     for (const { id, owner: key } of [...this.#genesis, ...this.#later.values()]) {
       const owner = this.#owners.get(key);
-      if (owner && absorbed([elementFromHex(id), elementFromHex(owner.secret), 1n], start)[0] === entropy) return owner;
+      if (owner && absorbed([elementFromHex(id), owner.stakingKey, 1n], start)[0] === entropy) return owner;
     }
     return undefined;
   }
@@ -94,7 +101,7 @@ export class Leaders {
   #knowsEveryNote(slot: number): boolean {
     return (
       this.#hasMatched &&
-      logosProtocol.isPlanned(this.#plan) &&
+      isPlanned(this.#plan) &&
       slot < GENESIS_EPOCHS * epochSlots(this.#plan) &&
       this.#genesis.every(({ owner }) => this.#owners.has(owner))
     );

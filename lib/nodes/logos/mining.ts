@@ -1,52 +1,40 @@
+import type { Json } from "../../model/json.ts";
 import { epochSlots, type MiningSettings } from "../../model/node/chain-definition.ts";
-import type { Plan } from "../../model/plan.ts";
-import type { ValidationError } from "../../model/validation-error.ts";
 import type { NetworkPlan } from "../real/network.ts";
-import { unsupported } from "../real/restrictions.ts";
-import type { Dialect } from "./dialect.ts";
 
 /** No block reaches this number of claims, so the difficulty never rises. */
-const OUT_OF_REACH = 1e15;
+const OUT_OF_REACH = 1_000_000;
 
 /** The pool of rewards on a chain without mining. */
-export const POOL = 1_000_000_000;
+const POOL = 1_000_000_000;
 
 export const poolOf = (mining: MiningSettings | undefined) => (mining ? mining.reward * mining.rewards : POOL);
 
-/** Returns the settings of the deployment file that turn the rewards for proofs of work on. */
-export function rewardSettings({ reward, rewards, difficulty }: MiningSettings): object {
+/**
+ * Returns the settings of the rewards for proofs of work. A reward is the pool times the rate, divided by the target
+ * number of claims in an epoch. Without mining, the rate is 0, so that only stake earns income.
+ */
+export function rewardSettings(plan: NetworkPlan): Readonly<Record<string, Json>> {
+  const { mining } = plan.chain ?? {};
+  const blocks = Math.max(1, Math.floor(epochSlots(plan) * plan.consensus.f + 1e-9));
   return {
-    reward_pool_genesis: reward * rewards,
-    epoch_reward_genesis: reward,
-    minimum_difficulty: difficulty,
-    rate_num: 1,
-    ema_smoothing_factor: 1,
-    ema_smoothing_precision: OUT_OF_REACH,
+    minimum_difficulty: mining?.difficulty ?? 19,
+    ema_smoothing_factor: 9,
+    ema_smoothing_precision: 10,
     target_claims_per_block: OUT_OF_REACH,
+    rate_num: mining ? OUT_OF_REACH * blocks : 0,
+    rate_den: mining?.rewards ?? 1,
+    pow_share: 0,
+    share_den: 100,
+    slot_window: 100,
   };
 }
 
-/**
- * Like {@link rewardSettings}, for releases whose file can't state the reward. Their reward is the pool times the rate,
- * divided by the target number of claims per epoch.
- */
-export function rewardRates(
-  { rewards, difficulty }: MiningSettings,
-  plan: NetworkPlan,
-  claimsPerBlock: number,
-): object {
-  const blocks = Math.max(1, Math.round(epochSlots(plan) * plan.consensus.f));
-  return { minimum_difficulty: difficulty, rate_num: claimsPerBlock * blocks, rate_den: rewards };
-}
-
-export function miningWarnings({ chain }: Plan, { layout }: Dialect, release: string): ValidationError[] {
-  if (!chain?.mining || !layout.statesEconomy) return [];
-  const message = `${release} derives the reward and the difficulty of mining itself, so they may differ from the plan's`;
-  return [unsupported("chain.mining", message, "Don't let steps expect an exact reward.")];
-}
-
-export function miningValidationErrors({ chain }: Plan, dialect: Dialect, release: string): ValidationError[] {
-  if (!chain?.mining || dialect.layout.hasRewards) return [];
-  const hint = "Remove mining from chainWith, or use release 0.3.0 or later.";
-  return [unsupported("chain.mining", `chainWith sets mining, but ${release} can't mine rewards`, hint)];
+/** Returns the values that the rules of release 0.3 need beside {@link rewardSettings}, and later ones derive. */
+export function firstReward({ chain }: NetworkPlan): Readonly<Record<string, Json>> {
+  return {
+    reward_pool_genesis: poolOf(chain?.mining),
+    epoch_reward_genesis: chain?.mining?.reward ?? 0,
+    target_claim_per_block: OUT_OF_REACH,
+  };
 }

@@ -6,11 +6,11 @@ import { type NetworkPlan, walletNotes } from "../real/network.ts";
 import { UNITS_PER_STAKE } from "../real/restrictions.ts";
 import type { JsonNote } from "../real/transaction.ts";
 import { toYaml } from "../real/yaml.ts";
-import type { Dialect, KeyRule } from "./dialect.ts";
+import type { Dialect } from "./dialect.ts";
 import type { KeyedNode } from "./files/config.ts";
-import { deploymentFile } from "./files/deployment.ts";
-import { type GenesisBlock, genesisBlock } from "./files/genesis.ts";
-import { nodeKeys, underRule } from "./keys.ts";
+import { deploymentFile, minStakeOf } from "./files/deployment.ts";
+import type { GenesisBlock } from "./files/genesis.ts";
+import { type KeyRule, nodeKeys, underRule } from "./keys.ts";
 import { poolOf } from "./mining.ts";
 import { feeNoteValues, walletKeys } from "./transactions/wallets.ts";
 
@@ -31,12 +31,20 @@ const cache = new WeakMap<Dialect, WeakMap<Binding, LogosNetwork>>();
 export function networkOf(plan: NetworkPlan, binding: Binding, dialect: Dialect): LogosNetwork {
   const inDialect = getOrMake(cache, dialect, () => new WeakMap<Binding, LogosNetwork>());
   return getOrMake(inDialect, binding, () => {
-    const nodes = keyedNodes(plan, binding);
+    const { keyRule } = dialect.notes;
+    const nodes = keyedNodes(plan, binding, keyRule);
     const providers = nodes.slice(0, providersOf(plan).length);
     const { chainId = binding.runId } = binding;
     const startS = binding.chainStartMs / 1_000;
     const pool = poolOf(plan.chain?.mining);
-    const genesis = genesisBlock(dialect.genesis, chainId, startS, notesOf(plan, nodes), providers, pool);
+    const genesis = dialect.genesis({
+      chain: chainId,
+      startS,
+      notes: notesOf(plan, nodes, keyRule),
+      providers,
+      minStake: minStakeOf(plan),
+      pool,
+    });
     return { nodes, genesis, deployment: toYaml(deploymentFile(dialect, plan, chainId, genesis)) };
   });
 }

@@ -1,6 +1,7 @@
 import { type Binding, type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import { quic } from "../real/network.ts";
+import type { NodeDialect } from "./dialect.ts";
 
 /** Returns true if the nodes must keep to the addresses that they were given: those of neighbours, or of relays. */
 export function isConfined({ topology: { nodes } }: Plan, binding: Binding): boolean {
@@ -41,7 +42,7 @@ export function downloadConfig(peerIds: readonly string[]): Json {
  * Returns the settings that keep a node from finding peers by itself.
  * @param dialled the neighbours that it dials when it starts
  */
-export function peeringConfig(binding: Binding, node: string, dialled: readonly string[]): Json {
+export function peeringConfig(dialect: NodeDialect, binding: Binding, node: string, dialled: readonly string[]): Json {
   const { relay } = boundNode(binding, node);
   const swarm = {
     ...(relay && { host: relay.from }),
@@ -50,7 +51,7 @@ export function peeringConfig(binding: Binding, node: string, dialled: readonly 
     identify: { cache_size: 0 },
     // Kademlia has no setting that turns peer discovery off, and public addresses enter its routing table even with
     // manual inserts. So limit its packets to one byte, which is too small for any request.
-    kademlia: { kbucket_inserts: "manual", periodic_bootstrap_interval_secs: 0, max_packet_size: 1 },
+    kademlia: { kbucket_inserts: "manual", ...(dialect.peerSearch(0) as object), max_packet_size: 1 },
   };
   return { network: { backend: { swarm, initial_peers: dialled.map((peer) => addressOf(binding, node, peer)) } } };
 }

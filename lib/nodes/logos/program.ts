@@ -12,19 +12,12 @@ import { merge } from "../merge.ts";
 import { type AskProgram, askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
 import { buildOf, refusalOf } from "../real/program.ts";
-import { type ProviderSetting, providerConfig } from "./declarations.ts";
-import {
-  dialectsNear,
-  dialectsOf,
-  FROM_SOURCE,
-  KNOWN_RELEASES,
-  METRICS_FORMS,
-  type MetricsForm,
-  withAllWidths,
-} from "./dialect.ts";
+import { declarationOf } from "./declarations.ts";
+import { type Dialect, isWhole, METRICS_FORMS, type MetricsForm } from "./dialect.ts";
 import { metricsConfig, type ProgramForms } from "./files/config.ts";
 import type { ChainFiles, ChainSource, Definition } from "./files/definition.ts";
 import { ownDefinition, START } from "./files/files.ts";
+import { bareVersion, dialectsNear, dialectsOf, FROM_SOURCE, KNOWN_RELEASES } from "./generations/releases.ts";
 import { nodeKeys } from "./keys.ts";
 
 export const PROGRAM = "logos-blockchain-node";
@@ -45,6 +38,8 @@ export interface ProgramSettings {
   readonly keepsKnown?: boolean;
   /** Defines the chain. By default, nomos-run writes the files that the version needs. */
   readonly source?: ChainSource | undefined;
+  /** The only format to try, in place of those that the version suggests. */
+  readonly dialect?: Dialect;
 }
 
 export interface LogosProgram extends Definition, Pick<ProgramForms, "metricsForm"> {
@@ -54,6 +49,8 @@ export interface LogosProgram extends Definition, Pick<ProgramForms, "metricsFor
   readonly fullVersion: string;
   /** The release whose files the program accepts, if its own version is unknown. */
   readonly treatedAs?: string;
+  /** For a build from source with a known format: the release that its code leads to. */
+  readonly leadsTo?: string;
   readonly ask: AskProgram;
   /** The files of {@link SAMPLE}, which the program accepts. */
   readonly sample: ChainFiles;
@@ -82,15 +79,22 @@ export async function findProgram(
   const { version, commit } = await buildOf(path, ask, { name: PROGRAM, givePath: GIVE_PATH });
   const fullVersion = commit === undefined ? version : `${version}+${commit}`;
   const refusals = new Set<string>();
-  const guesses: readonly Guess[] =
-    source?.definitions.map((definition) => ({ definition })) ?? guessesFor(version, settings);
-  for (const { definition, ...untried } of guesses) {
+  const given = settings.dialect ? [ownDefinition(settings.dialect)] : source?.definitions;
+  const guesses: readonly Guess[] = given?.map((definition) => ({ definition })) ?? guessesFor(version, settings);
+  for (const { definition: guessed, ...untried } of guesses) {
+    const definition = guessed.dialect.namesVersion ? await withVersion(guessed, version, ask) : guessed;
     const sample = await definition.define(SAMPLE.plan, SAMPLE.binding);
     const check = (patch?: Json) => refusalOf(ask, START, sample.filesOf("validator-0", patch));
     const refusal = await check();
     if (refusal === null) {
-      const metricsForm = await metricsFormOf(check);
-      return { ...withProviders(definition, check), ...untried, path, version, fullVersion, ask, sample, metricsForm };
+      const { dialect } = definition;
+      const leadsTo =
+        version === FROM_SOURCE &&
+        isWhole(dialect) &&
+        dialect.abilities.includes("mining") &&
+        dialectsNear(version).get(dialect);
+      const found = { path, version, fullVersion, ask, sample, metricsForm: await metricsFormOf(check) };
+      return { ...withProviders(definition, check), ...untried, ...(leadsTo && { leadsTo }), ...found };
     }
     // Report only the program's errors for the files of the most likely release. It is no surprise if it refuses the
     // files of other releases.
@@ -120,9 +124,7 @@ function guessesFor(reported: string, { version, keepsKnown }: ProgramSettings):
     const others = [...dialectsNear(reported)].filter(([dialect]) => !own?.includes(dialect));
     return [
       ...(own ?? []).map((dialect) => ({ definition: ownDefinition(dialect) })),
-      ...others.flatMap(([dialect, treatedAs]) =>
-        withAllWidths(dialect).map((one) => ({ definition: ownDefinition(one), treatedAs })),
-      ),
+      ...others.map(([dialect, treatedAs]) => ({ definition: ownDefinition(dialect), treatedAs })),
     ];
   }
   const named = dialectsOf(version);
@@ -133,6 +135,22 @@ function guessesFor(reported: string, { version, keepsKnown }: ProgramSettings):
     }));
   const message = `LOGOS_BLOCKCHAIN_NODE_VERSION is ${version}, but only ${KNOWN_RELEASES} are known`;
   throw new CodedError("NR-NODE-VERSION", message, { hint: "Unset it, so that the nearest release is tried." });
+}
+
+/**
+ * Makes each node's file name the build's version, so that the build doesn't take it for an old file and rewrite it. A
+ * build from source calls itself `master`, unless its commit has the tag of a release.
+ */
+async function withVersion({ dialect, define }: Definition, reported: string, ask: AskProgram): Promise<Definition> {
+  const tag = reported === FROM_SOURCE && /\(tag (\d+\.\d+\.\d+)/.exec((await ask(["--version"]))?.stdout ?? "")?.[1];
+  const version = tag || (reported === FROM_SOURCE ? "master" : bareVersion(reported).replace(/-.*/, ""));
+  return {
+    dialect,
+    async define(plan, binding) {
+      const chain = await define(plan, binding);
+      return { ...chain, filesOf: (name, patch) => chain.filesOf(name, merge({ version }, patch)) };
+    },
+  };
 }
 
 /** @param check returns the program's refusal of a patch, or null */
@@ -173,7 +191,7 @@ function missing(given: string | undefined): CodedError {
  * @param check returns the program's refusal of a patch, or null
  */
 function withProviders({ dialect, define }: Definition, check: (patch: Json) => Promise<string | null>): Definition {
-  let chosen: Promise<ProviderSetting> | undefined;
+  let takesId: Promise<boolean> | undefined;
   return {
     dialect,
     async define(plan, binding) {
@@ -181,19 +199,19 @@ function withProviders({ dialect, define }: Definition, check: (patch: Json) => 
       const providers = providersOf(plan);
       const [first] = providers;
       if (first === undefined) return chain;
-      const configOf = (setting: ProviderSetting, name: string) =>
-        providerConfig(
-          setting,
-          { bound: boundNode(binding, name), keys: nodeKeys(plan.seed, name, dialect.keyRule) },
-          dialect,
-        );
-      chosen ??= check(configOf("declaration", first)).then((refusal) => (refusal ? "declaration_id" : "declaration"));
-      const setting = await chosen;
+      // A node needs its own declaration to prove its activity. An id is a guess, which the run corrects later.
+      const configOf = (name: string, isId: boolean): Json => {
+        const node = { bound: boundNode(binding, name), keys: nodeKeys(plan.seed, name, dialect.notes.keyRule) };
+        const id = isId && dialect.declarationId?.(node);
+        return { sdp: id ? { declaration_id: id } : { declaration: declarationOf(node) } };
+      };
+      const isId =
+        dialect.declarationId !== undefined && (await (takesId ??= check(configOf(first, false)).then(Boolean)));
       return {
         ...chain,
-        ...(setting === "declaration_id" && { namesDeclarationIds: true }),
+        ...(isId && { namesDeclarationIds: true }),
         filesOf: (name, patch) =>
-          chain.filesOf(name, providers.includes(name) ? merge(configOf(setting, name), patch) : patch),
+          chain.filesOf(name, providers.includes(name) ? merge(configOf(name, isId), patch) : patch),
       };
     },
   };

@@ -25,7 +25,14 @@ const LOADED = /Chain recovery finished.{0,1000} tip_height=(\d+)/;
 const ESTIMATE =
   / old_epoch=Epoch\((\d+)\) new_epoch=Epoch\((\d+)\).{0,1000} old_total_stake=(\d+) new_total_stake=(\d+) slot=Slot\((\d+)\)/;
 
-const patchOf = ({ chain }: Plan) => JSON.stringify(chain?.deploymentPatch ?? {});
+const patchOf = ({ chain }: Pick<Plan, "chain">) => JSON.stringify([chain?.deploymentPatch, chain?.eras]);
+
+/**
+ * The plan's consensus values also apply if the files come from a checkout's template. Only user-supplied files or a
+ * patch can override them.
+ */
+export const isPlanned = (plan: Pick<Plan, "chain" | "nodeFiles">) =>
+  plan.nodeFiles === undefined && !CONSENSUS_KEYS.test(patchOf(plan));
 
 /**
  * Returns true if the plan's deployment patch changes gas costs, so that they differ from the costs that our wallets
@@ -42,9 +49,7 @@ export const logosProtocol: ChainProtocol & { readonly storesWithinMs: number } 
   storesWithinMs: 2_000,
   listsRanges: true,
   alteringKeys: ["state", "storage", "time", "wallet", "kms"],
-  // The plan's consensus values also apply if the files come from a checkout's template. Only user-supplied files or a
-  // patch can override them.
-  isPlanned: (plan) => plan.nodeFiles === undefined && !CONSENSUS_KEYS.test(patchOf(plan)),
+  isPlanned,
 
   epochs(plan) {
     const { stakeStabilization, nonceBuffer } = plan.chain?.epoch ?? DEFAULT_EPOCH;

@@ -5,7 +5,7 @@ import type { Plan } from "../../model/plan.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
-import { miningValidationErrors, miningWarnings } from "./mining.ts";
+import { type Dialect, isWhole } from "./dialect.ts";
 import { type LogosProgram, PROGRAM } from "./program.ts";
 
 /** The features that a plan needs and this release lacks. */
@@ -25,14 +25,19 @@ export function releaseLimits(
   const release = `${PROGRAM} ${program.version}`;
   // Check for mining support only if nomos-run writes the deployment file itself. For a build from a checkout, the
   // checkout's template shows whether it can mine.
-  const own = "layout" in program.dialect && program.dialect;
-  const lacking = own ? miningValidationErrors(plan, own, release) : [];
-  const warnings = [...untriedWarnings(program, release), ...(own ? miningWarnings(plan, own, release) : [])];
+  const lacking = isWhole(program.dialect) ? miningValidationErrors(plan, program.dialect, release) : [];
+  const warnings = untriedWarnings(program, release);
   if (program.metricsForm !== null) return { validationErrors: lacking, warnings };
   const lack = `${release} accepts no known setting for pushing metrics over HTTP`;
   const needs = [...thresholdValidationErrors(plan, lack), ...urlValidationErrors(plan, metricsUrl, lack)];
   const warning = unsupported("nodeKind", `${lack}, so the run records none`, `To get the nodes' metrics, ${NEWER}.`);
   return { validationErrors: [...lacking, ...needs], warnings: needs.length === 0 ? [...warnings, warning] : warnings };
+}
+
+function miningValidationErrors({ chain }: Plan, { abilities }: Dialect, release: string): ValidationError[] {
+  if (!chain?.mining || abilities.includes("mining")) return [];
+  const hint = "Remove mining from chainWith, or use release 0.3.0 or later.";
+  return [unsupported("chain.mining", `chainWith sets mining, but ${release} can't mine rewards`, hint)];
 }
 
 function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release: string): ValidationError[] {

@@ -34,7 +34,14 @@ export const DECLARATIONS = get(
 const coreSchema = v.object({ current_epoch_peers: v.fallback(v.optional(v.array(v.unknown())), undefined) });
 export const BLEND_INFO = get("/blend/info", v.nullable(v.object({ core_info: v.nullable(coreSchema) })));
 /** Older releases name no phase. */
-export const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
+export const PHASE = get(
+  "/cryptarchia/info",
+  v.object({
+    phase: v.optional(
+      v.picklist(["AwaitingGenesisTime", "InitialBlockDownload", "ProlongedBootstrapPeriod", "Following"]),
+    ),
+  }),
+);
 
 /** Returns the client methods that read the chain's providers and its genesis state. */
 export function definitionCalls(

@@ -37,7 +37,7 @@ async function opener({ link, contact }: JoinCall, folder: string): Promise<() =
   const { dialler } = await import("../logos/peer/quic.ts");
   const { Libp2pLink } = await import("../logos/peer/link.ts");
   const dial = dialler(folder);
-  return async () => Libp2pLink.open(await dial(contact), clock);
+  return async () => Libp2pLink.open(await dial(contact), clock, contact.encoding);
 }
 
 async function resultOf(work: () => Promise<unknown>): Promise<PeerResult> {

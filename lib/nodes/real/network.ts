@@ -12,7 +12,7 @@ export type NetworkPlan = Pick<Plan, "seed" | "consensus" | "chain" | "topology"
   Partial<Pick<Plan, "workloads">>;
 
 /** Returns the phases of an epoch as the nodes' files name them. */
-export function epochConfig(phases: EpochPhases = DEFAULT_EPOCH): object {
+export function epochConfig(phases: EpochPhases = DEFAULT_EPOCH): Record<string, number> {
   return {
     epoch_stake_distribution_stabilization: phases.stakeStabilization,
     epoch_period_nonce_buffer: phases.nonceBuffer,

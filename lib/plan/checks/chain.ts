@@ -15,6 +15,7 @@ const LACKS: Readonly<Record<Feature, readonly [lack: string, option: string]>> 
   blend: ["can't use Blend", "blend"],
   epoch: ["have no epochs", "epoch"],
   mining: ["can't mine", "mining"],
+  eras: ["have no eras", "eras"],
   genesisInMs: ["have no genesis", "genesisIn"],
   genesisAgoMs: ["have no genesis", "genesisAgo"],
   deploymentPatch: ["have no deployment file", "deploymentPatch"],

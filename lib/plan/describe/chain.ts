@@ -13,7 +13,7 @@ import type { Plan } from "../../model/plan.ts";
 
 /** Describes the settings of `chainWith`, each as a label and its lines. */
 export function chainEntries(plan: Plan): [label: string, texts: string[]][] {
-  const { blend, epoch, mining, genesisInMs, genesisAgoMs, settings = {}, deploymentPatch } = plan.chain ?? {};
+  const { blend, epoch, eras, mining, genesisInMs, genesisAgoMs, settings = {}, deploymentPatch } = plan.chain ?? {};
   const entries: [string, string[]][] = [];
   if (plan.chain?.publicNetwork)
     entries.push(["defaults", [`those of the public ${testnetName(plan.chain.publicNetwork)}`]]);
@@ -23,10 +23,19 @@ export function chainEntries(plan: Plan): [label: string, texts: string[]][] {
     ([key, value]) => `${optionOf(key)} ${key.endsWith("Ms") ? formatDuration(Number(value)) : value}`,
   );
   if (set.length > 0) entries.push(["settings", [set.join(", ")]]);
-  if (epoch || blend || plan.chain?.publicNetwork) {
+  if (epoch || eras || blend || plan.chain?.publicNetwork) {
     const slots = epochSlots(plan);
     entries.push(["epoch", [`${counted(slots, "slot")}, ${formatDuration(slots * plan.consensus.slotMs)}`]]);
   }
+  const eraTexts = eras?.map(({ epoch: first, patch, ...set }) => {
+    const changes = [
+      ...Object.entries(set).map((entry) => entry.join(" ")),
+      ...[...leavesOf(patch ?? {})].map(([path]) => path),
+    ];
+    const at = formatDuration(first * epochSlots(plan) * plan.consensus.slotMs);
+    return `from epoch ${first}, ${at} after the genesis: ${changes.join(", ") || "the same parameters"}`;
+  });
+  if (eraTexts) entries.push(["eras", eraTexts]);
   if (blend) entries.push(["Blend", blendTexts(plan, blend)]);
   if (mining) {
     const pool = `${counted(mining.rewards, "reward")} of ${counted(mining.reward, "unit")}`;

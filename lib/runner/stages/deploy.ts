@@ -1,5 +1,6 @@
 import { CodedError, must } from "../../core/errors.ts";
 import { withVariables } from "../../deployers/node-variables.ts";
+import { foldWipes } from "../../expectations/judging/wipes.ts";
 import { openTimeServer } from "../../host/machine/time-server.ts";
 import type { Capability } from "../../model/backend/capability.ts";
 import type { Cluster } from "../../model/backend/cluster.ts";
@@ -145,6 +146,10 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
       needs,
       receiveMetrics,
       giveUp,
+      clock,
+      wipesOf: (name) =>
+        foldWipes(recorder.events).filter(({ node }) => node === name).length +
+        recorder.events.filter((event) => event.type === "node.wiped" && event.node === name).length,
       events: recorder,
       ...(run.realTime && { wallNow: wallOf(run), timeServer: await timeServerOf(run, gateway) }),
       ...deployment.services,

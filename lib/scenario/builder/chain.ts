@@ -4,6 +4,7 @@ import {
   DEFAULT_BLEND,
   DEFAULT_EPOCH,
   DEFAULT_MINING,
+  type Era,
   LATEST_GENESIS_MS,
   LEAST_INACTIVITY,
   LEAST_PROVIDERS,
@@ -92,6 +93,22 @@ export interface SettingsOptions {
   readonly learningRate?: number;
 }
 
+/** A change of the chain's rules. The era keeps every parameter of the era before it that it doesn't set. */
+export interface EraOptions {
+  /** The epoch with which the era begins, from 1 on. */
+  readonly epoch: number;
+  /** A block may refer to uncle blocks up to this many blocks old. */
+  readonly uncleWindow?: number;
+  /** The most transactions that a block holds. */
+  readonly blockTransactions?: number;
+  /** The most bytes that the transactions of a block take together. */
+  readonly blockBytes?: number;
+  /** The least value with which a Blend provider can be declared, in the chain's smallest units. */
+  readonly minStake?: number;
+  /** Values that are merged into the era's parameters, in the format of the deployment file. */
+  readonly patch?: JsonObject;
+}
+
 /** The settings that all nodes of a chain share, besides those of consensus. */
 export interface ChainOptions {
   /**
@@ -105,6 +122,11 @@ export interface ChainOptions {
   readonly epoch?: EpochOptions;
   /** Enables rewards for mining by proof of work. */
   readonly mining?: MiningOptions;
+  /**
+   * Schedules changes of the chain's rules, in order. It needs real nodes of release 0.4.0 or later.
+   * @example .chainWith({ eras: [{ epoch: 1, blockTransactions: 64 }] })
+   */
+  readonly eras?: readonly EraOptions[];
   /** The time from the start of the nodes to slot 0, about a second by default. Profiles don't shorten this time. */
   readonly genesisIn?: Duration;
   /**
@@ -128,10 +150,10 @@ const LEAST: Readonly<Record<string, number>> = {
 /** Adds the options of a `chainWith` call to the scenario. Each option replaces its value from an earlier call. */
 export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   const part = draft.part("chain", at);
-  const { publicNetwork, blend, epoch, mining, genesisIn, genesisAgo, settings, deploymentPatch } = part.options(
+  const { publicNetwork, blend, epoch, mining, genesisIn, genesisAgo, settings, deploymentPatch, eras } = part.options(
     CALL,
     options,
-    ["publicNetwork", "blend", "epoch", "mining", "genesisIn", "genesisAgo", "settings", "deploymentPatch"],
+    ["publicNetwork", "blend", "epoch", "mining", "eras", "genesisIn", "genesisAgo", "settings", "deploymentPatch"],
   );
   const chain: ChainDefinition = { ...draft.document.chain };
   if (publicNetwork !== undefined)
@@ -140,6 +162,7 @@ export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   if (blend !== undefined) chain.blend = numbers(part, "blend", blend, DEFAULT_BLEND);
   if (epoch !== undefined) chain.epoch = numbers(part, "epoch", epoch, DEFAULT_EPOCH);
   if (mining !== undefined) chain.mining = numbers(part, "mining", mining, DEFAULT_MINING);
+  if (eras !== undefined) readEras(part, chain, eras);
   if (genesisIn !== undefined) part.set(chain, "genesisInMs", readGenesis("genesisIn", genesisIn));
   if (genesisAgo !== undefined) part.set(chain, "genesisAgoMs", readGenesis("genesisAgo", genesisAgo));
   if (settings !== undefined) chain.settings = readSettings(part.child("settings"), settings);
@@ -147,6 +170,27 @@ export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
     part.set(chain, "deploymentPatch", readJsonObject(`${CALL} deploymentPatch`, deploymentPatch));
   }
   if (Object.keys(chain).length > 0 || draft.document.chain) draft.document.chain = chain;
+}
+
+const ERA_NUMBERS = ["epoch", "uncleWindow", "blockTransactions", "blockBytes", "minStake"] as const;
+
+function readEras(chain: Part, into: ChainDefinition, written: readonly EraOptions[]): void {
+  const call = `${CALL} eras`;
+  if (!Array.isArray(written)) return chain.set(into, "eras", isNot(call, written, "a list", "Write [{ epoch: 1 }]."));
+  const part = chain.child("eras");
+  const eras: Era[] = [];
+  for (const options of written as readonly EraOptions[]) {
+    const given = part.options(call, options, [...ERA_NUMBERS, "patch"]);
+    // Each era must begin after the one before.
+    const era: Era = { epoch: (eras.at(-1)?.epoch ?? 0) + 1 };
+    for (const key of ERA_NUMBERS.filter((one) => one === "epoch" || given[one] !== undefined)) {
+      part.set(era, key, readWhole(`${call}.${key}`, given[key], key === "epoch" ? era.epoch : 1));
+    }
+    if (given.patch !== undefined) part.set(era, "patch", readJsonObject(`${call}.patch`, given.patch));
+    eras.push(era);
+  }
+  if (eras.length > 0) into.eras = eras;
+  else delete into.eras;
 }
 
 function readNetwork(written: unknown): Read<boolean | string> {

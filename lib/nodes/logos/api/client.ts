@@ -11,6 +11,7 @@ import { finalStreamOf } from "../../client/streams.ts";
 import { baseClient, get } from "../../real/client.ts";
 import { overlaid } from "../files/overlaid.ts";
 import { channelTip, fundRequest, inscribeOp, reasonOf, WALLET_TIMEOUT_MS } from "../ledger.ts";
+import { keeperOf } from "../note-scheme.ts";
 import { definitionCalls } from "../services.ts";
 import { atLatestBlock } from "../transactions/late-wallet.ts";
 import { marketOf } from "../transactions/market.ts";
@@ -42,7 +43,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
   const caller = new Caller(node, transport);
   // Don't end the run if a build lacks the route for block events. Its events are then simply not compared.
   const tolerant = new Caller(node, overlaid(transport, { onRefusal: () => undefined }));
-  return {
+  const client: NodeClient = {
     ...baseClient(caller, "logos"),
     ...definitionCalls(caller),
     ...finalStreamOf(caller),
@@ -57,6 +58,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     },
     market: marketOf(caller),
     info: (options) => caller.call(LOGOS_ROUTES.info, {}, options),
+    txStatus: (hashes, options) => caller.call(LOGOS_ROUTES.statuses, hashes, options),
     wallet: walletOf(caller),
     ledger: ledgerOf(caller),
 
@@ -108,6 +110,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     peerIds: async (options) => (await caller.call(LOGOS_ROUTES.peers, {}, options)).connected_peers,
     dial: async (addr, options) => void (await caller.call(LOGOS_ROUTES.dial, { addr }, options)),
   };
+  return { ...client, ...keeperOf(caller)?.client(caller, client) };
 }
 
 /** Makes each missing field throw when it is read. A default value could let a user's check pass falsely. */

@@ -51,11 +51,14 @@ const inscribeSchema = v.object({
   parent: hex32Schema,
   signer: hex32Schema,
 });
-const declareSchema = v.object({
+export const providerSchema = v.object({
   service_type: v.literal("BN"),
   locators: v.strictTuple([v.pipe(v.string(), v.regex(/^\/ip4\/[\d.]+\/udp\/\d+\/quic-v1$/))]),
   provider_id: hex32Schema,
   zk_id: hex32Schema,
+});
+const declareSchema = v.object({
+  ...providerSchema.entries,
   locked_note_id: v.optional(hex32Schema),
   service_note_id: v.optional(hex32Schema),
 });

@@ -71,8 +71,8 @@ export async function forkOf(caller: Caller, signal: AbortSignal | undefined): P
  */
 export const probeForms = once(async (caller, signal): Promise<ActForms> => {
   const fork = await forkOf(caller, signal);
-  const answerTo = async (opcode: number, payload: object) => {
-    const sent = { mantle_tx: { ...fork, ops: [{ opcode, payload }] }, ops_proofs: [] };
+  const answerTo = async (opcode: number, payload: object, ops_proofs: object[] = []) => {
+    const sent = { mantle_tx: { ...fork, ops: [{ opcode, payload }] }, ops_proofs };
     // Remove digits, because a refusal can include the column at which the request ends.
     return (await postProbe(caller, LOGOS_ROUTES.submit.path, sent, signal)).text.replace(/\d+/g, "");
   };
@@ -85,7 +85,10 @@ export const probeForms = once(async (caller, signal): Promise<ActForms> => {
   const needs = async (form: keyof ActForms, act: Act) =>
     !(await reads(act, USUAL_FORMS)) && (await reads(act, { ...USUAL_FORMS, [form]: true }));
   const signed = { channel: ZERO_ID, signatures: [] };
+  // A transfer with this proof is refused in any case, but with another message if the proof can't be read.
+  const withMap = await answerTo(0, { inputs: [note.id], outputs: [] }, [{ ChannelMultiSigProof: { signatures: {} } }]);
   return {
+    mapsSignatures: !withMap.includes("invalid type: map"),
     chainsConfigurations: await needs("chainsConfigurations", {
       type: "configure",
       keys: [channelSigner().key],

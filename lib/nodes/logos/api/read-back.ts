@@ -20,6 +20,7 @@ import { Caller } from "../../client/caller.ts";
 import { post } from "../../real/client.ts";
 import { nodeKeys } from "../keys.ts";
 import { fundRequest, inscribeOp } from "../ledger.ts";
+import { keeperOf } from "../note-scheme.ts";
 import { costOf } from "../transactions/costs.ts";
 import { forkOf, postProbe } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
@@ -44,7 +45,8 @@ async function quoteOf(
   call: CallOptions,
 ): Promise<{ readonly theirs: number; readonly ours: number } | null> {
   const prices = () => caller.find(LOGOS_ROUTES.prices, {}, call);
-  const before = await prices();
+  // A wallet of private notes can't fund a made-up note.
+  const before = !keeperOf(caller) && (await prices());
   if (!before) return null;
   const note = { id: ZERO_ID, value: VALUE, pk };
   const message = { channel: ZERO_ID, parent: ZERO_ID, inscription: new Uint8Array(1) };

@@ -63,6 +63,7 @@ export function givingUp(
   node: string,
   speaker: () => Speaker,
   giveUp: (error: CodedError) => void,
+  onUnknownValue: NonNullable<Transport["onUnknownValue"]> = () => undefined,
 ): Transport {
   const onUnknownForm = (route: string, difference: string) => {
     const message = `${speaker().label} answers ${route} in an unknown form: ${difference} (asked of ${node})`;
@@ -71,6 +72,7 @@ export function givingUp(
   };
   return overlaid(transport, {
     onUnknownForm,
+    onUnknownValue,
     onRefusal(route, response) {
       const misleads = PAYING.has(route) || (READING.has(route) && speaker().explains404);
       const difference = misleads && refusedForm(response);

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { count } from "../../../model/chain/http/routes.ts";
 import { hex32Schema, u64Schema } from "../../../model/chain/json.ts";
-import type { ChainInfo } from "../../../model/chain/types.ts";
+import { type ChainInfo, type TxStatus, ZERO_ID } from "../../../model/chain/types.ts";
 import type { BlockOutline } from "../../../model/feed.ts";
 import { get, post } from "../../real/client.ts";
 import { slotsSchema } from "../slots.ts";
@@ -13,8 +13,10 @@ const online = (isOnline: boolean): ChainInfo["mode"] => (isOnline ? "Online" : 
 /** Different releases report the chain's state in three different formats. */
 const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.union([
   v.pipe(
-    v.object({ cryptarchia_info: v.object({ ...tipSchema.entries, state: v.string() }) }),
-    v.transform(({ cryptarchia_info: { state, ...tip } }) => ({ ...tip, mode: online(state === "Online") })),
+    v.object({
+      cryptarchia_info: v.object({ ...tipSchema.entries, state: v.optional(v.picklist(["Online", "Bootstrapping"])) }),
+    }),
+    v.transform(({ cryptarchia_info: { state, ...tip } }) => ({ ...tip, mode: online(state !== "Bootstrapping") })),
   ),
   v.pipe(
     v.object({ cryptarchia_info: tipSchema, mode: v.union([v.string(), v.object({ Started: v.string() })]) }),
@@ -55,7 +57,8 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
       parent_block: hex32Schema,
       slot: u64Schema,
       proof_of_leadership: v.object({
-        leader_key: hex32Schema,
+        // With private notes, a header has no key of its own.
+        leader_key: v.optional(hex32Schema, ZERO_ID),
         // If a build lacks this field, the leader of a block can be found only from the nodes' logs.
         entropy_contribution: v.fallback(v.optional(hex32Schema), undefined),
       }),
@@ -91,6 +94,14 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
   })),
 );
 
+/** A mempool retains a transaction that a block has taken or a leader has dropped, until that block is final. */
+const STATUSES = { Pending: "pending", Unknown: "unknown", Retained: "retained" } as const;
+
+const statusSchema = v.pipe(
+  v.optional(v.picklist(Object.keys(STATUSES) as (keyof typeof STATUSES)[])),
+  v.transform((status): TxStatus => ({ type: status ? STATUSES[status] : "unread" })),
+);
+
 /** A transaction to which the node has added a transfer that pays the fee, and the proof for that transfer. */
 export const fundedSchema = v.object({
   funded_tx: v.looseObject({
@@ -105,6 +116,11 @@ export const LOGOS_ROUTES = {
   info: get("/cryptarchia/info", infoSchema),
   networkInfo: get("/network/info", networkSchema),
   mempool: get("/mantle/metrics", v.object({ pending_items: count, last_item_timestamp: v.optional(count) })),
+  statuses: post("/mantle/status", v.array(statusSchema)),
+  limits: get(
+    "/mantle/limits",
+    v.object({ max_transactions: count, max_transactions_size: count, max_op_data_size: count }),
+  ),
   time: get("/time/info", slotsSchema),
   /** Returns 404 if transactions have no fork digest. */
   fork: get("/chain/fork", v.object({ fork_digest: v.nullable(hex32Schema) })),

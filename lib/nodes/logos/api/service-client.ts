@@ -10,6 +10,7 @@ import type { FundingOrder, LedgerEvent, NodeFunded, Reply, ServiceClient } from
 import type { Caller } from "../../client/caller.ts";
 import { get, post } from "../../real/client.ts";
 import { fundRequest, inscribeOp, reasonOf } from "../ledger.ts";
+import { keeperOf } from "../note-scheme.ts";
 import { blendAddressOf } from "../peering.ts";
 import { costOf } from "../transactions/costs.ts";
 import { BLOCK_OPERATIONS, outputsOf, transactionsSchema } from "../transactions/operations.ts";
@@ -49,11 +50,14 @@ const eventSchema: v.GenericSchema<unknown, LedgerEvent[]> = v.union([
     v.object({ Tx: v.object({ tx_hash: hex32Schema, payload: variantSchema }) }),
     v.transform(({ Tx }) => Tx.payload.map((event) => ({ ...event, tx: Tx.tx_hash }))),
   ),
+  // An event that no transaction has caused stands under the name of its cause, such as `Header`.
   v.pipe(
-    v.object({ Header: variantSchema }),
-    v.transform(({ Header }) => Header.map((event) => ({ ...event, tx: null }))),
+    v.record(v.string(), variantSchema),
+    v.transform((causes) => Object.values(causes).flatMap((events) => events.map((event) => ({ ...event, tx: null })))),
   ),
 ]);
+const UNREAD_EVENT: LedgerEvent = { type: "in an unknown form", tx: null, fields: {} };
+
 const headerSchema = v.object({
   id: hex32Schema,
   parent_block: hex32Schema,
@@ -73,7 +77,15 @@ const declaredSchema = v.union([
 ]);
 
 export const PRICES = get("/mantle/gas-prices", pricesSchema);
-export const BLOCK_EVENTS = get("/cryptarchia/blocks/{id}/events", v.array(eventSchema));
+export const BLOCK_EVENTS = get(
+  "/cryptarchia/blocks/{id}/events",
+  v.array(
+    v.pipe(
+      v.optional(eventSchema),
+      v.transform((events) => events ?? [UNREAD_EVENT]),
+    ),
+  ),
+);
 
 export const SERVICE_ROUTES = {
   fund: post("/wallet/fund", v.object({ ...fundedSchema.entries, tip: hex32Schema })),
@@ -135,7 +147,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     return { value: { sealed, draft, minFee: await leastFee(draft, { tip }, funded_tx) } };
   }
 
-  return {
+  const services: ServiceClient = {
     fund,
 
     async claimReward() {
@@ -223,6 +235,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
 
     events: async (id) => (await caller.find(BLOCK_EVENTS, { id }, { signal }))?.flat() ?? null,
   };
+  return { ...services, ...keeperOf(caller)?.services(caller, services, signal) };
 }
 
 function refusal(path: string, response: NodeResponse): Reply<never> {

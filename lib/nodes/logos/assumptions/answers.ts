@@ -29,7 +29,7 @@ export interface Exchange {
 const READERS: readonly AnswerForm[] = [
   ...Object.values(LOGOS_ROUTES),
   ...Object.values(SERVICE_ROUTES),
-  ...[ROUTES.headers, ROUTES.libStream, ROUTES.txStatus],
+  ...[ROUTES.headers, ROUTES.libStream],
   ...[WHOLE_BLOCK, BLOCK_OPERATIONS, USAGE, BLOCK_EVENTS, PRICES, HOLDINGS, PENDING, DECLARATIONS, PHASE, BLEND_INFO],
 ];
 

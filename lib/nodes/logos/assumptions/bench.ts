@@ -1,6 +1,5 @@
 /** The small test network on which the assumptions about a build are checked. */
 
-import type * as v from "valibot";
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError, errorText } from "../../../core/errors.ts";
 import { waitFor } from "../../../core/wait.ts";
@@ -9,20 +8,23 @@ import type { Exit } from "../../../model/backend/spawner.ts";
 import type { HeaderId } from "../../../model/chain/types.ts";
 import type { Json } from "../../../model/json.ts";
 import { DEFAULT_EPOCH, DEFAULT_MINING } from "../../../model/node/chain-definition.ts";
+import type { DecodedBlock, LedgerReader } from "../../../model/node/chain-ledger.ts";
 import type { NodeClient, Transport } from "../../../model/node/node-client.ts";
 import type { Reply, ServiceClient } from "../../../model/node/node-services.ts";
+import type { ChainFeature } from "../../../model/operations.ts";
 import type { PeerLink } from "../../../model/peer.ts";
 import type { Caller } from "../../client/caller.ts";
 import { peerId } from "../../real/keys.ts";
 import { type NetworkPlan, sampleNetwork } from "../../real/network.ts";
-import type { blockSchema } from "../api/decode.ts";
-import type { Dialect } from "../dialect.ts";
+import { type Ability, isAbleTo, isWhole } from "../dialect.ts";
 import type { ChainFiles } from "../files/definition.ts";
 import { NO_BLEND } from "../files/deployment.ts";
 import { overlaid } from "../files/overlaid.ts";
 import { nodeKeys } from "../keys.ts";
+import type { NoteKeeper } from "../note-scheme.ts";
 import type { LogosProgram } from "../program.ts";
 import { askingAgain } from "../transactions/late-wallet.ts";
+import { parseYaml } from "../unknown/document.ts";
 
 /** The first node has nearly all stake, so the chain has no forks. */
 export const LEADER = "validator-0";
@@ -46,7 +48,7 @@ export const PLAN: NetworkPlan = {
     ...SAMPLE.topology,
     nodes: SAMPLE.topology.nodes.map((node) => ({ ...node, stake: node.name === LEADER ? 100_000 : 1 })),
   },
-  wallets: { count: 34, totalFunds: 340 },
+  wallets: { count: 35, totalFunds: 350 },
   chain: {
     blend: { ...NO_BLEND, providers: 1 },
     epoch: { stakeStabilization: PHASE, nonceBuffer: PHASE, nonceStabilization: PHASE },
@@ -58,19 +60,41 @@ export function soloPlan(program: LogosProgram): NetworkPlan {
     ...PLAN,
     topology: sampleNetwork({ [SOLO]: "validator" }, SLOTS).plan.topology,
     wallets: { count: 0, totalFunds: 0 },
-    chain: { epoch: DEFAULT_EPOCH, ...(layoutOf({ program }).hasRewards && { mining: DEFAULT_MINING }) },
+    chain: { epoch: DEFAULT_EPOCH, ...(isAbleTo(program.dialect, "mining") && { mining: DEFAULT_MINING }) },
   };
 }
 
 export const peerIdOf = (node: string) => peerId(nodeKeys(PLAN.seed, node).peer.public);
 
-export function layoutOf({ program: { dialect } }: Pick<Site, "program">): Partial<Dialect["layout"]> {
-  return "layout" in dialect ? dialect.layout : {};
+/** Limits an assumption to the builds that have an ability. Every build whose files another tool writes has fees. */
+export function needing(ability: Ability, assumption: Assumption): Assumption {
+  const appliesTo = (site: Site) => {
+    const { dialect } = site.program;
+    return (
+      (isAbleTo(dialect, ability) || (ability === "fees" && !isWhole(dialect))) &&
+      (assumption.appliesTo?.(site) ?? true)
+    );
+  };
+  return { ...assumption, appliesTo };
 }
 
-/** Marks an assumption that applies only to builds after release 0.2.0, such as one about fees. */
-export function after020(assumption: Assumption): Assumption {
-  return { ...assumption, appliesTo: (site) => !layoutOf(site).hasRetention };
+/** Limits an assumption to the builds whose notes allow a feature. */
+export function allowing(feature: ChainFeature, assumption: Assumption): Assumption {
+  const appliesTo = (site: Site) =>
+    !site.program.dialect.notes.lacks.includes(feature) && (assumption.appliesTo?.(site) ?? true);
+  return { ...assumption, appliesTo };
+}
+
+/** Returns the keys of a node of the test network. */
+export const keysOf = ({ program }: Pick<Site, "program">, node: string) =>
+  nodeKeys(PLAN.seed, node, program.dialect.notes.keyRule);
+
+export function keeperFor({ program, chain, clock }: Site): NoteKeeper | undefined {
+  return program.dialect.notes.keep?.({
+    plan: PLAN,
+    deployment: parseYaml(chain.deployment, "the deployment file"),
+    clock,
+  });
 }
 
 export interface Start {
@@ -97,6 +121,7 @@ export interface BenchNode extends BenchProcess {
   readonly client: NodeClient;
   readonly caller: Caller;
   readonly services: ServiceClient;
+  readonly reader: LedgerReader;
 }
 
 /** The nodes and their files. */
@@ -123,7 +148,7 @@ export interface Site<Node = BenchProcess> {
 /** The test network, as the check of one assumption sees it. */
 export interface Bench extends Site<BenchNode> {
   /** The blocks that the checks have read so far. */
-  readonly blocks: Map<HeaderId, v.InferOutput<typeof blockSchema>>;
+  readonly blocks: Map<HeaderId, DecodedBlock>;
   /** A description of each unexpected exit of a node. */
   readonly exits: readonly string[];
   /** Returns true if a node has exited by itself during this check, so that waiting any longer is useless. */
@@ -182,7 +207,7 @@ export function same(what: string, found: unknown, expected: unknown): void {
 export const PATIENCE_MS = 45_000;
 
 export const asksForProof = ({ method, path }: { method: string; path: string }) =>
-  method === "POST" && path.startsWith("/wallet/");
+  method === "POST" && path.startsWith("/wallet/") && !path.startsWith("/wallet/notes/");
 
 /**
  * Returns the transport that all checks share for one node. Checks run concurrently, and a wallet answers nothing while

@@ -7,10 +7,10 @@ import { ChainWalk } from "../../../model/node/chain-walk.ts";
 import { quic } from "../../real/network.ts";
 import { LOGOS_ROUTES } from "../api/routes.ts";
 import { BLOCK_EVENTS, PRICES } from "../api/service-client.ts";
+import { isAbleTo } from "../dialect.ts";
 import { PHASE } from "../services.ts";
 import {
   type Assumption,
-  after020,
   assume,
   type Bench,
   type BenchNode,
@@ -18,7 +18,7 @@ import {
   differs,
   EVERY_RUN,
   LEADER,
-  layoutOf,
+  needing,
   PATIENCE_MS,
   PLAN,
   peerIdOf,
@@ -105,7 +105,8 @@ export const slots = assume("GET /time/info", EVERY_RUN, [starts], async ({ lead
 
 export const digest = assume("GET /chain/fork", "named wallets, ledger", [grows], async (bench) => {
   const answer = await bench.leader.caller.find(LOGOS_ROUTES.fork, {});
-  if (layoutOf(bench).eraTag && !answer?.fork_digest) throw differs("it tells no fork digest, but its genesis has one");
+  if (isAbleTo(bench.program.dialect, "eras") && !answer?.fork_digest)
+    throw differs("it tells no fork digest, but its genesis has one");
 });
 
 export const soloGrows = assume("a chain goes on after empty epochs", "old snapshots", [grows], async (bench) => {
@@ -114,7 +115,8 @@ export const soloGrows = assume("a chain goes on after empty epochs", "old snaps
   await until(bench, "a block", async () => (await bench.solo.client.info()).height > 0);
 });
 
-export const prices = after020(
+export const prices = needing(
+  "fees",
   assume("GET /mantle/gas-prices", "named wallets, chain-rules", [grows], async ({ leader }) => {
     const { lib } = await leader.client.info();
     same("the block that it is about", (await leader.caller.call(PRICES, { tip: lib })).tip, lib);
@@ -139,12 +141,12 @@ export const OF_CHAIN: readonly Assumption[] = [
   slots,
   digest,
   soloGrows,
-  {
-    ...assume("the phase of a start", "delayed genesis, waits for readiness", [finality], async ({ leader }) =>
+  needing(
+    "uncles",
+    assume("the phase of a start", "delayed genesis, waits for readiness", [finality], async ({ leader }) =>
       same("the phase", (await leader.caller.call(PHASE, {})).phase, "Following"),
     ),
-    appliesTo: (site) => layoutOf(site).hasUncles === true,
-  },
+  ),
   assume("GET /cryptarchia/events/blocks/stream", "watchBlocks", [grows], ({ leader, clock, signal }) =>
     withDeadline({ clock, signal, what: "a line of the stream", timeoutMs: PATIENCE_MS }, async (inner) => {
       const { path, read } = leader.services.blockStream;

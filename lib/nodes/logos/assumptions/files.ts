@@ -13,13 +13,13 @@ import { returnConfig, timersConfig } from "../files/settings.ts";
 import { downloadConfig, peeringConfig } from "../peering.ts";
 import {
   type Assumption,
-  after020,
   assume,
   type Bench,
   differs,
   EVERY_RUN,
   FOLLOWER,
   LEADER,
+  needing,
   peerIdOf,
 } from "./bench.ts";
 import { starts } from "./chain.ts";
@@ -76,7 +76,8 @@ export const OF_FILES: readonly Assumption[] = [
   files,
   providers,
   time,
-  after020(
+  needing(
+    "fees",
     assume("the setting for metrics", "metrics, thresholds on them", [], async ({ program }) => {
       if (program.metricsForm === null) throw differs("it accepts no known form");
     }),
@@ -85,12 +86,15 @@ export const OF_FILES: readonly Assumption[] = [
     const tracing: Tracing = { ...PLAIN, filters: { libp2p: "DEBUG" }, tracesUrl: "http://127.0.0.1:1" };
     return machineConfig(leader.bound, null, tracing, program);
   }),
-  setting("fixed peers", "stars, chains, faults of links", ({ binding }) => peeringConfig(binding, LEADER, [FOLLOWER])),
+  setting("fixed peers", "stars, chains, faults of links", ({ program, binding }) =>
+    peeringConfig(program.dialect, binding, LEADER, [FOLLOWER]),
+  ),
   setting("timers and returns", "node settings, explore", ({ program: { dialect } }) => {
     const timers = timersConfig({ offlineGraceMs: 60_000, peerSearchMs: 60_000, timeRequestMs: 2_000 }, dialect);
     return merge(timers, returnConfig({ bootstrapPeriodMs: 5_000 }, dialect, []));
   }),
-  after020(
+  needing(
+    "fees",
     setting(
       "a patient download",
       "initialDownload, explore",

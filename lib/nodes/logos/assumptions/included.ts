@@ -4,7 +4,7 @@ import { must } from "../../../core/errors.ts";
 import type { DecodedTx, Operation } from "../../../model/node/chain-ledger.ts";
 import { ChainWalk } from "../../../model/node/chain-walk.ts";
 import type { OwnedNote } from "../../../model/node/ledger.ts";
-import { decodeBlock, WHOLE_BLOCK } from "../api/decode.ts";
+
 import { LOGOS_ROUTES } from "../api/routes.ts";
 import { type Bench, type BenchNode, differs, same, until } from "./bench.ts";
 
@@ -14,19 +14,26 @@ export async function noteOf({ caller }: BenchNode, pk: string): Promise<OwnedNo
   return { id: first[0], value: first[1], pk };
 }
 
+const namesIn = (operation: Operation): readonly unknown[] => Object.values(operation).flat();
+
 /**
  * Returns the newest transaction in the leader's chain whose operations contain the id `named`. This finds a
  * transaction even if its own id is unknown.
  */
-export async function naming({ leader: { client, caller }, blocks }: Bench, named: string) {
+export function naming(bench: Bench, named: string): Promise<DecodedTx | undefined> {
+  return findIn(bench, ({ id, operations }) => id === named || operations.some((one) => namesIn(one).includes(named)));
+}
+
+/** Returns the newest transaction of the leader's chain that passes a test. */
+export async function findIn({ leader: { client, reader }, blocks }: Bench, isWanted: (tx: DecodedTx) => boolean) {
   let { tip: id, height } = await client.info();
   for (const walk = new ChainWalk(); height > 0; height--) {
     walk.visit(id);
-    const block = blocks.get(id) ?? (await caller.call(WHOLE_BLOCK, { id }));
+    const block = blocks.get(id) ?? must((await reader.block(id, false, {})) ?? undefined, `the block ${id}`);
     blocks.set(id, block);
-    const at = block.transactions.findIndex(({ mantle_tx }) => JSON.stringify(mantle_tx.ops).includes(named));
-    if (at >= 0) return must(decodeBlock(block, [], undefined).txs[at], "the transaction");
-    id = block.header.parent_block;
+    const found = block.txs.find(isWanted);
+    if (found) return found;
+    id = block.parent;
   }
   return undefined;
 }

@@ -5,7 +5,7 @@ import { signerOf } from "../../../model/chain/keys.ts";
 import type { Act } from "../../../model/operations.ts";
 import { ACT_NAMES, PLAINEST, type PlainSender } from "../../../workloads/traffic/operations/plainest.ts";
 import { operationsClient } from "../transactions/acts.ts";
-import { type Assumption, after020, type Bench, differs, same, until } from "./bench.ts";
+import { type Assumption, allowing, type Bench, differs, needing, same, until } from "./bench.ts";
 import { naming, noteOf } from "./included.ts";
 import { deposit, inscription, noteIds, paying, transfer } from "./transactions.ts";
 
@@ -46,6 +46,6 @@ export const OF_OPERATIONS: readonly Assumption[] = PLAINEST.filter(({ needs }) 
     const tried = paying(ACT_NAMES[act], "operations, explore", [NEEDS[act] ?? transfer, noteIds], async (bench, pk) =>
       send(await senderFor(bench, pk)),
     );
-    return needs === "channel-notes" ? after020(tried) : tried;
+    return allowing(needs ?? "fees", needs === "channel-notes" ? needing("fees", tried) : tried);
   },
 );

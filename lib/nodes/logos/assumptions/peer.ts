@@ -3,8 +3,9 @@
 import { randomStream } from "../../../core/random.ts";
 import type { HeaderId } from "../../../model/chain/types.ts";
 import { PEER_ASSUMPTION, type PeerLink } from "../../../model/peer.ts";
+import { isAbleTo } from "../dialect.ts";
 import { logosPeer } from "../peer/rules.ts";
-import { type Assumption, assume, type Bench, differs, layoutOf, until } from "./bench.ts";
+import { type Assumption, assume, type Bench, differs, until } from "./bench.ts";
 import { genesis } from "./chain.ts";
 
 /**
@@ -44,5 +45,5 @@ export const testPeer: Assumption = {
     }
   }),
   // The test peer can't read the blocks of 0.2 releases, which have no uncles.
-  appliesTo: (site) => layoutOf(site).hasUncles === true && logosPeer.lacks() === null,
+  appliesTo: (site) => isAbleTo(site.program.dialect, "uncles") && logosPeer.lacks() === null,
 };

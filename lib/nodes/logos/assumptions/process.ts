@@ -3,10 +3,11 @@
 import { complaintIn } from "../../../model/evidence/log-groups.ts";
 import type { ChainLine } from "../../../model/node/chain-rules.ts";
 import { evictedIn, proposalIn } from "../../real/proposals.ts";
+import { isAbleTo } from "../dialect.ts";
 import { LOG_LINES } from "../log-lines.ts";
 import { logosProtocol } from "../protocol.ts";
 import { keepsRunning } from "./alive.ts";
-import { type Assumption, assume, type Bench, differs, layoutOf, PLAN, type Start, until } from "./bench.ts";
+import { type Assumption, assume, type Bench, differs, PLAN, type Start, until } from "./bench.ts";
 import { answers, finality, follows, grows, slots, soloGrows } from "./chain.ts";
 import { time, timeSettings } from "./files.ts";
 
@@ -110,6 +111,6 @@ export const OF_PROCESS: readonly Assumption[] = [
       goesOn(bench, { laterByMs: slotMs }),
     ),
     // A fork digest covers the time of slot 0, so runs never move slot 0 for a build that has one.
-    appliesTo: (site) => layoutOf(site).eraTag === undefined,
+    appliesTo: (site) => !isAbleTo(site.program.dialect, "eras"),
   },
 ];

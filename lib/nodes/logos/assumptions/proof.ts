@@ -1,8 +1,8 @@
 import { CodedError } from "../../../core/errors.ts";
 import { COSTLY_PROOF_MS } from "../../../model/evidence/folds/proving.ts";
 import { createLogosClient } from "../api/client.ts";
-import { nodeKeys } from "../keys.ts";
-import { FOLLOWER, PLAN, type Site } from "./bench.ts";
+import { keptBy } from "../files/overlaid.ts";
+import { FOLLOWER, keeperFor, keysOf, type Site } from "./bench.ts";
 
 /** The number of proofs to time. The fastest counts, because loading the keys and other processes only add delay. */
 const PROOFS = 4;
@@ -12,9 +12,10 @@ const RETRY_MS = 100;
 /**
  * Returns the time of a wallet's proof in ms; undefined if the node makes none. It uses a node that makes no blocks.
  */
-export async function timeOfProof({ follower, program, clock, signal }: Site): Promise<number | undefined> {
-  const { wallet } = createLogosClient(FOLLOWER, follower.transport);
-  const key = nodeKeys(PLAN.seed, FOLLOWER, program.dialect.keyRule).fees.public;
+export async function timeOfProof(site: Site): Promise<number | undefined> {
+  const { follower, clock, signal } = site;
+  const { wallet } = createLogosClient(FOLLOWER, keptBy(keeperFor(site), FOLLOWER, follower.transport));
+  const key = keysOf(site, FOLLOWER).fees.public;
   const times: number[] = [];
   await follower.start();
   const limited = AbortSignal.any([signal, AbortSignal.timeout(WITHIN_MS)]);

@@ -2,16 +2,17 @@
 
 import { must } from "../../../core/errors.ts";
 import { SERVICE_ROUTES } from "../api/service-client.ts";
-import { nodeKeys } from "../keys.ts";
+
 import {
   type Assumption,
+  allowing,
   assume,
   type Bench,
   differs,
   FOLLOWER,
+  keysOf,
   LEADER,
-  layoutOf,
-  PLAN,
+  needing,
   SOLO,
   same,
   shownBy,
@@ -20,19 +21,17 @@ import {
 } from "./bench.ts";
 import { finality, follows, grows, soloGrows } from "./chain.ts";
 import { providers } from "./files.ts";
-import { included, noteOf } from "./included.ts";
+import { findIn, noteOf } from "./included.ts";
 import { balance, transfer } from "./transactions.ts";
 
-const keysOf = (name: string) => nodeKeys(PLAN.seed, name);
-
-async function declarationOf({ leader }: Bench, node: string) {
-  return (await leader.client.declarations?.())?.find(({ zkId }) => zkId === keysOf(node).blend.public);
+async function declarationOf(bench: Bench, node: string) {
+  return (await bench.leader.client.declarations?.())?.find(({ zkId }) => zkId === keysOf(bench, node).blend.public);
 }
 
 const listed = assume("GET /mantle/sdp/declarations", "Blend, ledger", [grows, providers], async (bench) => {
   const found = await declarationOf(bench, LEADER);
   if (!found) throw differs("it lacks the provider of the genesis");
-  same("its provider", found.providerId, keysOf(LEADER).blendSigning.public);
+  same("its provider", found.providerId, keysOf(bench, LEADER).blendSigning.public);
 });
 
 const declares = assume(
@@ -41,9 +40,11 @@ const declares = assume(
   [listed, transfer, balance, follows, finality],
   async (bench) => {
     const { follower } = bench;
-    const note = await noteOf(follower, keysOf(FOLLOWER).stake.public);
+    const note = await noteOf(follower, keysOf(bench, FOLLOWER).stake.public);
     const id = valueOf(await follower.services.declare(follower.bound, note.id));
-    await included(bench, note.id, ["declare"]);
+    await until(bench, "a block with it", () =>
+      findIn(bench, ({ operations }) => operations.some(({ type }) => type === "declare")),
+    );
     same("the listed id", (await until(bench, "it in the list", () => declarationOf(bench, FOLLOWER))).id, id);
   },
 );
@@ -55,14 +56,21 @@ const withdraws = assume("a withdrawal", "withdraw", [declares], async (bench) =
   // withdraw it.
   await until(bench, "it on its own node", async () => (await client.declarations?.())?.some((one) => one.id === id));
   valueOf(await services.withdraw(id));
-  await included(bench, id, ["withdraw"]);
-  same("the type of withdraw_at", typeof (await declarationOf(bench, FOLLOWER))?.withdrawnEpoch, "number");
+  await until(
+    bench,
+    "its withdrawal in the list",
+    async () => typeof (await declarationOf(bench, FOLLOWER))?.withdrawnEpoch === "number",
+  );
+  // With private notes, only the node can open what its withdrawal returns.
+  if (!bench.program.dialect.notes.keep)
+    await until(
+      bench,
+      "a block with it",
+      async () => await findIn(bench, ({ operations }) => operations.some(({ type }) => type === "withdraw")),
+    );
 });
 
-const ofMining = (assumption: Assumption): Assumption => ({
-  ...assumption,
-  appliesTo: (site) => layoutOf(site).hasRewards === true,
-});
+const ofMining = (assumption: Assumption): Assumption => needing("mining", assumption);
 const miner = ofMining(
   assume("GET /pow/status", "mining", [soloGrows], ({ solo }) => solo.caller.call(SERVICE_ROUTES.miner, {})),
 );
@@ -89,18 +97,21 @@ export const OF_SERVICES: readonly Assumption[] = [
   shownBy(withdraws, "POST /sdp/withdrawal", "withdraw"),
   // Check only how the node refuses an early claim. A reward can be claimed only after its epoch has ended, which takes
   // too long here.
-  assume("POST /leader/claim", "claims of rewards", [finality], async ({ leader }) => {
-    const reply = await leader.services.claimReward();
-    if ("refusal" in reply && !reply.isEarly)
-      throw differs(`it refuses an early claim in unknown words: ${reply.refusal}`);
-  }),
+  allowing(
+    "node-wallet",
+    assume("POST /leader/claim", "claims of rewards", [finality], async ({ leader }) => {
+      const reply = await leader.services.claimReward();
+      if ("refusal" in reply && !reply.isEarly)
+        throw differs(`it refuses an early claim in unknown words: ${reply.refusal}`);
+    }),
+  ),
   miner,
   mines,
   mined,
   switching("stop", [mines]),
   ofMining(
-    assume("POST /pow/claim", "mining", [mined], async ({ solo }) => {
-      const reply = await solo.services.claimMined(keysOf(SOLO).fees.public);
+    assume("POST /pow/claim", "mining", [mined], async (bench) => {
+      const reply = await bench.solo.services.claimMined(keysOf(bench, SOLO).fees.public);
       if ("refusal" in reply && !reply.isEarly) throw differs(`the node refuses it: ${reply.refusal}`);
     }),
   ),

@@ -4,24 +4,24 @@
  */
 
 import * as v from "valibot";
-import { must } from "../../../core/errors.ts";
+import { CodedError, must } from "../../../core/errors.ts";
 import { sumBy } from "../../../core/statistics/sum.ts";
 import { ZERO_ID } from "../../../model/chain/types.ts";
 import type { Operation } from "../../../model/node/chain-ledger.ts";
 import type { TxDraft } from "../../../model/node/ledger.ts";
-import { decodeGenesis } from "../api/decode.ts";
 import { LOGOS_ROUTES } from "../api/routes.ts";
-import { genesisOps, PENDING } from "../chain-ledger.ts";
+import { PENDING } from "../chain-ledger.ts";
+import { underRule } from "../keys.ts";
 import { channelTip } from "../ledger.ts";
 import { walletKeys } from "../transactions/wallets.ts";
 import { parseYaml } from "../unknown/document.ts";
 import {
   type Assumption,
-  after020,
+  allowing,
   assume,
   type Bench,
   differs,
-  layoutOf,
+  needing,
   PLAN,
   same,
   shownBy,
@@ -37,9 +37,10 @@ const AMPLE_FEE = 100_000;
 
 let taken = 0;
 /** Reserves a wallet that no other check uses, and returns a function that gives its key. */
-function newWallet(): () => string {
+function newWallet(): (bench: Bench) => string {
   const index = taken++;
-  return () => must(walletKeys(PLAN)[index], "a wallet").public;
+  return ({ program }) =>
+    must(underRule(walletKeys(PLAN).slice(index, index + 1), program.dialect.notes.keyRule)[0], "a wallet").public;
 }
 
 type Extra = Pick<TxDraft, "message" | "deposit">;
@@ -73,12 +74,18 @@ async function include(bench: Bench, pk: string, extra: Extra = {}, offBy?: numb
 /** The node must accept the minimum fee, and refuse one unit less. */
 function fee(of: string, needs: readonly Assumption[], extraOf: (bench: Bench, n: 0 | 1) => Promise<Extra>) {
   const [poor, exact] = [newWallet(), newWallet()];
-  return after020(
+  return needing(
+    "fees",
     assume(`the fee of ${of}`, `${NAMED}, ledger, chain-rules`, [...needs, prices], async (bench) => {
-      const short = await signed(bench, poor(), await extraOf(bench, 0), -1);
-      await short.submit();
-      await include(bench, exact(), await extraOf(bench, 1), 0);
-      if (await naming(bench, short.note)) throw differs(`it takes ${short.paid}, which should be 1 too little`);
+      const short = await signed(bench, poor(bench), await extraOf(bench, 0), -1).catch((thrown: unknown) => {
+        // A wallet of private notes refuses to prove a fee that is too low.
+        if (bench.program.dialect.notes.keep && thrown instanceof CodedError) return undefined;
+        throw thrown;
+      });
+      await short?.submit();
+      await include(bench, exact(bench), await extraOf(bench, 1), 0);
+      if (short && (await naming(bench, short.note)))
+        throw differs(`it takes ${short.paid}, which should be 1 too little`);
     }),
   );
 }
@@ -91,7 +98,7 @@ export function paying(
   attempt: (bench: Bench, pk: string) => Promise<unknown>,
 ): Assumption {
   const key = newWallet();
-  return assume(name, usedBy, needs, (bench) => attempt(bench, key()));
+  return assume(name, usedBy, needs, (bench) => attempt(bench, key(bench)));
 }
 
 export const balance = paying(
@@ -102,7 +109,8 @@ export const balance = paying(
     same("the balance", Number(await bench.leader.client.balance(pk)), (await noteOf(bench.leader, pk)).value),
 );
 
-const genesisOf = ({ chain }: Bench) => decodeGenesis(genesisOps(parseYaml(chain.deployment, "the deployment file")));
+const genesisOf = ({ program, chain }: Bench) =>
+  program.dialect.notes.genesisOf(parseYaml(chain.deployment, "the deployment file"));
 
 export const noteIds = paying("the ids of notes", "ledger, conservation, Blend", [balance], async (bench, pk) => {
   const minted = genesisOf(bench).flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
@@ -117,12 +125,12 @@ const proofsSchema = v.looseObject({ ops_proofs: v.array(v.unknown()) });
 
 /** Detects a build with a mock verifier, which would accept all of a search's invalid transactions. */
 export const changedProof = assume("a changed proof is refused", "wrong transactions", [transfer], async (bench) => {
-  const [forged, other] = [await signed(bench, forger()), await signed(bench, forger(), messageTo("66"))];
+  const [forged, other] = [await signed(bench, forger(bench)), await signed(bench, forger(bench), messageTo("66"))];
   const ops_proofs = v.parse(proofsSchema, other.sealed.body).ops_proofs.slice(-1);
   const body = { ...v.parse(proofsSchema, forged.sealed.body), ops_proofs };
   await bench.leader.client.ledger?.submit({ ...forged.sealed, body }, bench.signal);
   // Wait for a later transaction. Once that is in a block, the forged one could have been included too.
-  await include(bench, witness());
+  await include(bench, witness(bench));
   if (await naming(bench, forged.note)) throw differs("a block took a transfer with the proof of another one");
 });
 
@@ -143,14 +151,18 @@ const messageId = paying("the id of a message", "inscriptions, ledger", [channel
 });
 
 const deposited = [newWallet(), newWallet(), newWallet()] as const;
-const depositOf = async ({ leader }: Bench, n: 0 | 1 | 2): Promise<Extra> => ({
-  deposit: { channel: channelOf("11"), note: await noteOf(leader, deposited[n]()) },
+const depositOf = async (bench: Bench, n: 0 | 1 | 2): Promise<Extra> => ({
+  deposit: { channel: channelOf("11"), note: await noteOf(bench.leader, deposited[n](bench)) },
 });
-export const deposit = paying("a deposit and its id", `deposits of ${NAMED}`, [inscription], async (bench, pk) =>
-  include(bench, pk, await depositOf(bench, 2)),
+export const deposit = allowing(
+  "channels",
+  paying("a deposit and its id", `deposits of ${NAMED}`, [inscription], async (bench, pk) =>
+    include(bench, pk, await depositOf(bench, 2)),
+  ),
 );
 
-const fund = after020(
+const fund = needing(
+  "fees",
   paying("POST /wallet/fund", "inscriptions", [inscription], async (bench, from) => {
     const { id } = await noteOf(bench.leader, from);
     const order = { from, channel: channelOf("33"), parent: ZERO_ID, inscription: new Uint8Array(1) };
@@ -160,6 +172,12 @@ const fund = after020(
   }),
 );
 
+const payment = paying("a payment by a wallet", "transactions", [balance, blocks], async (bench, pk) => {
+  const { id } = await noteOf(bench.leader, pk);
+  const made = await must(bench.leader.client.wallet, "a wallet").pay({ from: pk, to: pk, amount: 1_000n });
+  if (!made.accepted) throw differs(`it answers ${made.status} ${made.reason}`.trim());
+  same("its id", (await until(bench, "a block with it", () => naming(bench, id))).id, made.tx);
+});
 const status = assume("POST /mantle/status", "transaction-inclusion, ledger", [grows], async ({ leader }) =>
   same("an unknown transaction", await leader.client.txStatus([ZERO_ID]), [{ type: "unknown" }]),
 );
@@ -169,7 +187,7 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
   balance,
   noteIds,
   transfer,
-  shownBy(transfer, "POST /wallet/sign/zk", `${NAMED}, the time of proofs`),
+  allowing("open-notes", shownBy(transfer, "POST /wallet/sign/zk", `${NAMED}, the time of proofs`)),
   shownBy(transfer, "POST /mempool/add/tx", `${NAMED}, inscriptions`),
   transferFee,
   changedProof,
@@ -184,21 +202,18 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
   messageId,
   assume("the channel of the genesis", "ledger", [messageId], async (bench) => {
     const first = must(
-      genesisOf(bench).find((one) => one.type === "message"),
+      genesisOf(bench).findLast((one) => one.type === "message"),
       "the genesis inscription",
     );
     same("its tip", await channelTip(bench.leader.caller, first.channel), first.id);
   }),
   deposit,
-  fee("a deposit", [deposit, transferFee], depositOf),
-  paying("POST /wallet/transactions/transfer-funds", "transactions", [balance, blocks], async (bench, pk) => {
-    const { id } = await noteOf(bench.leader, pk);
-    const made = await must(bench.leader.client.wallet, "a wallet").pay({ from: pk, to: pk, amount: 1_000n });
-    if (!made.accepted) throw differs(`it answers ${made.status} ${made.reason}`.trim());
-    same("its id", (await until(bench, "a block with it", () => naming(bench, id))).id, made.tx);
-  }),
+  allowing("channels", fee("a deposit", [deposit, transferFee], depositOf)),
+  payment,
+  allowing("open-notes", shownBy(payment, "POST /wallet/transactions/transfer-funds", "transactions")),
   fund,
-  after020(
+  needing(
+    "fees",
     paying("the reserve in a funded fee", "inscriptions, steps", [fund, inscriptionFee], async ({ leader }, from) => {
       const order = { from, alsoFrom: [], outputs: [], reservePercent: 50, ...messageTo("55") };
       const { draft, minFee } = valueOf(await leader.services.fund(order));
@@ -208,28 +223,38 @@ export const OF_TRANSACTIONS: readonly Assumption[] = [
     }),
   ),
   status,
+  paying(
+    "the status of an included transaction",
+    "transaction-inclusion, ledger",
+    [status, transfer],
+    async (bench, pk) => {
+      await bench.leader.client.txStatus([(await include(bench, pk)).id]);
+    },
+  ),
   view,
   // Test pending transactions on the second node. It makes no blocks, so its mempool keeps an invalid transaction that
   // the first node would drop when it builds a block.
   paying(
     "a pending transaction",
     "transaction-inclusion, ledger",
-    [transferFee, status, view, follows],
+    [inscription, status, view, follows],
     async (bench, pk) => {
       const { client, caller } = bench.follower;
-      const { sealed } = await signed(bench, pk, {}, -500);
+      const { sealed } = await signed(bench, pk, {
+        message: { channel: channelOf("77"), parent: channelOf("77"), inscription: new Uint8Array(1) },
+      });
       const refusal = await client.ledger?.submit(sealed, bench.signal);
-      if (refusal) throw differs(`the node refuses a fee that is too low, although only a leader should: ${refusal}`);
+      if (refusal)
+        throw differs(`the node refuses a message with an unknown parent, although only a leader should: ${refusal}`);
       await until(bench, "it in the mempool", async () => (await caller.call(PENDING, {})).includes(sealed.id));
       same("its status", await client.txStatus([sealed.id]), [{ type: "pending" }]);
     },
   ),
-  {
-    ...paying("POST /blend/transactions/disperse", "payments through Blend", [transfer], async (bench, pk) => {
+  needing(
+    "uncles",
+    paying("POST /blend/transactions/disperse", "payments through Blend", [transfer], async (bench, pk) => {
       const refusal = await bench.leader.services.disperse((await signed(bench, pk)).sealed);
       if (refusal !== null) throw differs(`the node refuses it: ${refusal}`);
     }),
-    // A build's data layout doesn't tell whether it has this route, so try the route on every build that may have it.
-    appliesTo: (site) => layoutOf(site).hasUncles === true,
-  },
+  ),
 ];

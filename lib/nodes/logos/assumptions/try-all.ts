@@ -1,10 +1,19 @@
 import { CodedError, errorText } from "../../../core/errors.ts";
 import { Caller } from "../../client/caller.ts";
 import { createLogosClient, createLogosServices } from "../api/client.ts";
-import { overlaid } from "../files/overlaid.ts";
+import { readerOf } from "../chain-ledger.ts";
+import { keptBy, overlaid } from "../files/overlaid.ts";
 import { EXIT_NEWS_MS, keepsRunning, Restarts } from "./alive.ts";
 import { type Difference, differenceIn, type Exchange, recording } from "./answers.ts";
-import { type Assumption, asksForProof, type Bench, type BenchNode, type BenchProcess, type Site } from "./bench.ts";
+import {
+  type Assumption,
+  asksForProof,
+  type Bench,
+  type BenchNode,
+  type BenchProcess,
+  keeperFor,
+  type Site,
+} from "./bench.ts";
 import { genesis, info, OF_CHAIN, blocks as readsBlocks, slots, starts } from "./chain.ts";
 import { files, OF_FILES, strictCheck } from "./files.ts";
 import { OF_OPERATIONS } from "./operations.ts";
@@ -81,6 +90,8 @@ export async function tryAll(
   const results = new Map<string, Promise<Tried>>();
   const blocks: Bench["blocks"] = new Map();
   let lastProofAt = site.clock.now();
+  const keeper = keeperFor(site);
+  for (const { bound, transport } of [site.leader, site.follower]) keptBy(keeper, bound.name, transport);
   const restarts = new Restarts(site);
 
   const tryOne = async (assumption: Assumption): Promise<Tried> => {
@@ -108,9 +119,13 @@ export async function tryAll(
       const interruptible = overlaid(node.transport, {
         request: (sent) => node.transport.request({ ...sent, signal: sent.signal ?? site.signal }),
       });
-      const [who, transport] = [node.bound.name, recording(interruptible, note)];
+      const [who, transport] = [
+        node.bound.name,
+        overlaid(recording(interruptible, note), { keeper: node === site.solo ? undefined : keeper }),
+      ];
       const services = createLogosServices(who, transport, site.signal);
-      return { ...node, client: createLogosClient(who, transport), caller: new Caller(who, transport), services };
+      const [client, caller] = [createLogosClient(who, transport), new Caller(who, transport)];
+      return { ...node, client, caller, services, reader: readerOf(caller, client, null) };
     };
     const nodes = { leader: asked(site.leader), follower: asked(site.follower), solo: asked(site.solo) };
     const bench = {

@@ -1,6 +1,7 @@
 import { must } from "../../../core/errors.ts";
 import { getOrMake } from "../../../core/get-or-make.ts";
 import { hasTrait } from "../../../expectations/built-in.ts";
+import { systemClock } from "../../../host/machine/system-clock.ts";
 import { type Binding, boundNode } from "../../../model/backend/binding.ts";
 import type { RunningNode } from "../../../model/backend/cluster.ts";
 import type { Json } from "../../../model/json.ts";
@@ -19,14 +20,17 @@ import { correctedIds, feeMismatch, ledgerMismatch, providersMismatch, timeMisma
 import { givingUp } from "../api/request-forms.ts";
 import { type Build, labelOf } from "../builds.ts";
 import { logosLedger } from "../chain-ledger.ts";
+import { isAbleTo, isWhole } from "../dialect.ts";
 import { type NodeKeys, nodeKeys } from "../keys.ts";
 import { Leaders } from "../leaders.ts";
 import { addressOf, blendAddressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "../peering.ts";
 import { patchesGas, patchesGenesis } from "../protocol.ts";
 import { withFundings } from "../transactions/fundings.ts";
 import { watchingWallet } from "../transactions/late-wallet.ts";
+import { parseYaml } from "../unknown/document.ts";
 import { clockConfig, machineConfig } from "./config.ts";
 import { START, USER_FILE } from "./files.ts";
+import { keptBy } from "./overlaid.ts";
 import { returnConfig, timersConfig } from "./settings.ts";
 
 /** A plan, and the programs that were found for it. */
@@ -50,7 +54,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   // Checks ask for the identities again and again, and each derivation takes milliseconds.
   const derived = new Map<string, NodeKeys>();
   const keysOf = (name: string) =>
-    getOrMake(derived, name, () => nodeKeys(plan.seed, name, first.build.dialect.keyRule));
+    getOrMake(derived, name, () => nodeKeys(plan.seed, name, first.build.dialect.notes.keyRule));
   const idOf = (name: string) => peerId(keysOf(name).peer.public);
   const fullAddress = (name: string) => {
     const { host, peerPort } = boundNode(binding, name);
@@ -64,14 +68,22 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   };
   /** The build with which each node was last started. */
   const running = new Map<string, Build>();
+  const unreadRoutes = new Set<string>();
   const declarationIds = new Map<string, string>();
   const timed = startMs === undefined ? binding : { ...binding, chainStartMs: startMs };
   const chainLedgerOf = () =>
     (chainLedger ??= logosLedger({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
+  const { notes } = first.build.dialect;
+  const keeper = notes.keep?.({
+    plan,
+    deployment: parseYaml(first.chain.deployment, "the deployment file"),
+    clock: context.clock ?? systemClock,
+  });
+  const wipes = new Map<string, number>();
   let leaders: Leaders | undefined;
   const leadersOf = () => {
     const minted = () => chainLedgerOf().genesis.flatMap((one) => (one.type === "mint" ? one.outputs : []));
-    return (leaders ??= new Leaders(plan, first.build.dialect.keyRule, minted()));
+    return (leaders ??= new Leaders(plan, first.build.dialect.notes.keyRule, minted()));
   };
 
   const readBack: BoundNodes["readBack"] = async (node, isAtGenesis, call) => {
@@ -100,7 +112,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const readFee = async (node: RunningNode, call: CallOptions) => {
     const { name } = node.planned;
     if (patchesGas(plan) || getOrMake(quoting, running.get(name), () => name) !== name) return null;
-    const key = nodeKeys(plan.seed, name, first.build.dialect.keyRule).fees.public;
+    const key = nodeKeys(plan.seed, name, first.build.dialect.notes.keyRule).fees.public;
     const areFeesJudged = genesisId !== null && plan.expectations.some(hasTrait("judgesFees"));
     return await feeMismatch(node, plan, { key, areFeesJudged }, call);
   };
@@ -146,7 +158,9 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const id = chain.namesDeclarationIds && declarationIds.get(name);
       const declared = id ? { sdp: { declaration_id: id } } : undefined;
       const files = (dialled: readonly string[], ofStart?: Json) => {
-        const peering = confined ? peeringConfig(binding, name, dialled) : peers && dialConfig(peers.map(fullAddress));
+        const peering = confined
+          ? peeringConfig(build.dialect, binding, name, dialled)
+          : peers && dialConfig(peers.map(fullAddress));
         const download = downloadFrom && downloadConfig(downloadFrom.map(idOf));
         return chain.filesOf(
           name,
@@ -174,14 +188,32 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const speaker = () => {
         const build = running.get(name) ?? first.build;
         const { dialect } = build;
-        const { hasUncles = false, hasRetention } = "layout" in dialect ? dialect.layout : { hasUncles: true };
         // Since release 0.2.1, a node's 404 for a missing item has a body that explains it. Don't rely on that for an
         // unknown build that only has that release's file format.
-        return { label: labelOf(build), explains404: hasUncles || (!hasRetention && build.treatedAs === undefined) };
+        return {
+          label: labelOf(build),
+          explains404:
+            !isWhole(dialect) ||
+            isAbleTo(dialect, "uncles") ||
+            (isAbleTo(dialect, "fees") && build.treatedAs === undefined),
+        };
+      };
+      const wiped = (keeper && context.wipesOf?.(name)) ?? 0;
+      if (wiped > (wipes.get(name) ?? 0)) keeper?.forget(name);
+      wipes.set(name, wiped);
+      const unread = (route: string, difference: string) => {
+        if (!unreadRoutes.has(route)) context.events?.emit("answer.unread", { node: name, route, difference });
+        unreadRoutes.add(route);
       };
       const counted = watchingWallet(transport, () => context.events?.emit("wallet.behind", { node: name }));
-      const watched = givingUp(withFundings(name, counted, tell), name, speaker, (error) => context.giveUp?.(error));
-      return createLogosClient(name, watched, idOf(name));
+      const watched = givingUp(
+        withFundings(name, counted, tell),
+        name,
+        speaker,
+        (error) => context.giveUp?.(error),
+        unread,
+      );
+      return createLogosClient(name, keptBy(keeper, name, watched), idOf(name));
     },
 
     chainLedger: async () => chainLedgerOf(),

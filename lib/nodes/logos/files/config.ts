@@ -1,12 +1,12 @@
 import type { BoundNode } from "../../../model/backend/binding.ts";
 import type { Json } from "../../../model/plan.ts";
 import { traceTarget } from "../../../model/telemetry/trace-target.ts";
-import { type KeyPair, peerId } from "../../real/keys.ts";
+import { peerId } from "../../real/keys.ts";
 import { quic } from "../../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../../real/tracing.ts";
 import { tagged } from "../../real/yaml.ts";
-import type { MetricsForm, NodeDialect } from "../dialect.ts";
-import { type NodeKeys, PADDING_KEY } from "../keys.ts";
+import type { KeyRing, MetricsForm, NodeDialect } from "../dialect.ts";
+import type { NodeKeys } from "../keys.ts";
 
 /** Nothing listens at this address, so the node counts slots with its own timer. */
 const NO_TIME_SERVER = "127.0.0.1:1";
@@ -20,7 +20,7 @@ export interface KeyedNode {
  * Returns the settings that give a node its place in a test network. Omitted settings keep the node's defaults.
  * @param others all other nodes. A node only dials its peers at startup, so it must know all of them.
  */
-export function placeConfig({ second }: NodeDialect, { bound, keys }: KeyedNode, others: readonly KeyedNode[]): Json {
+export function placeConfig(dialect: NodeDialect, { bound, keys }: KeyedNode, others: readonly KeyedNode[]): Json {
   const { host, listen = host, apiPort, testingPort, peerPort, reach } = bound;
   return {
     network: {
@@ -31,7 +31,7 @@ export function placeConfig({ second }: NodeDialect, { bound, keys }: KeyedNode,
           node_key: keys.peer.secret,
           // A long pause drops a node's connections, and only Kademlia's periodic bootstrap finds its peers again. With
           // the default interval of five minutes, the node could finalise its own fork first.
-          kademlia: { periodic_bootstrap_interval_secs: 30 },
+          kademlia: dialect.peerSearch(30),
           nat: { type: "static", external_address: quic(host, peerPort) },
         },
         initial_peers: others.map(
@@ -42,7 +42,7 @@ export function placeConfig({ second }: NodeDialect, { bound, keys }: KeyedNode,
     // These nodes have no testing API, so its port is free for Blend.
     blend: { core: { backend: { listening_address: quic(listen, testingPort) } } },
     // No block is finalised until this period ends, and the default is an hour.
-    cryptarchia: { service: { bootstrap: { prolonged_bootstrap_period: second } } },
+    cryptarchia: { service: { bootstrap: { prolonged_bootstrap_period: dialect.duration(1) } } },
     time: { backend: { server: NO_TIME_SERVER, client: { listening_interface: "127.0.0.1" } } },
     // Traffic to a published port arrives on a different address from the one that peers use.
     api: { backend: { listen_address: `${reach ? "0.0.0.0" : host}:${apiPort}` } },
@@ -51,16 +51,11 @@ export function placeConfig({ second }: NodeDialect, { bound, keys }: KeyedNode,
   };
 }
 
-/**
- * Returns the settings that give a node its keys.
- * @param wallets the wallets' keys. Every node gets all of them, so that it can pay from any wallet.
- * @param hasPadding true if clients need proofs for operations without notes
- */
-export function keysConfig(keys: NodeKeys, wallets: readonly KeyPair[], hasPadding: boolean): Json {
+/** Returns the settings that give its keys to a node that has no keystore. */
+export function keysConfig(keys: KeyRing): Json {
   // The rewards of a Blend provider go to its Blend key.
-  const owned = [keys.blend, keys.stake, keys.fees, ...wallets];
-  const padding = { ...keys.fees, public: PADDING_KEY, secret: PADDING_KEY };
-  const stored = [keys.blendSigning, ...owned, ...(hasPadding ? [padding] : [])];
+  const owned = [keys.blend, keys.stake, keys.fees, ...keys.wallets];
+  const stored = [keys.blendSigning, ...owned, ...keys.others];
   return {
     blend: {
       non_ephemeral_signing_key_id: keys.blendSigning.public,
@@ -123,5 +118,5 @@ export function metricsConfig(form: MetricsForm, endpoint: string, node: string)
  * next answer.
  */
 export function clockConfig(server: string | null, { dialect }: ProgramForms): Json | undefined {
-  return server === null ? undefined : { time: { backend: { update_interval: dialect.second } } };
+  return server === null ? undefined : { time: { backend: { update_interval: dialect.duration(1) } } };
 }

@@ -8,10 +8,10 @@ import { merge } from "../../merge.ts";
 import type { NetworkPlan } from "../../real/network.ts";
 import { toYaml } from "../../real/yaml.ts";
 import type { Dialect, NodeDialect } from "../dialect.ts";
-import { underRule } from "../keys.ts";
+import { PADDING_KEY, underRule } from "../keys.ts";
 import { type LogosNetwork, networkOf } from "../network.ts";
 import { walletKeys } from "../transactions/wallets.ts";
-import { keysConfig, placeConfig } from "./config.ts";
+import { placeConfig } from "./config.ts";
 import type { Definition } from "./definition.ts";
 
 export const USER_FILE = "user.yaml";
@@ -67,10 +67,10 @@ export function nodeFiles(
   // If this node shares another node's stake, add that node's stake key to its wallet. A node takes part in the lottery
   // with every note whose key its wallet knows.
   const shared = others.filter(({ bound }) => bound.name === stakeOwnerOf(plan, name)).map((owner) => owner.keys.stake);
-  const keys = keysConfig(own.keys, [...underRule(walletKeys(plan), dialect.keyRule), ...shared], sendsOperations);
-  const config = merge(merge(placeConfig(dialect, own, others), keys), patch) as object;
-  return [
-    { path: USER_FILE, content: toYaml(config) },
-    { path: DEPLOYMENT_FILE, content: deployment },
-  ];
+  // Every node gets the keys of all wallets, so that it can pay from any of them.
+  const wallets = [...underRule(walletKeys(plan), dialect.notes.keyRule), ...shared];
+  const padding = { ...own.keys.fees, public: PADDING_KEY, secret: PADDING_KEY };
+  const keys = dialect.keyFiles({ ...own.keys, wallets, others: sendsOperations ? [padding] : [] });
+  const config = merge(merge(placeConfig(dialect, own, others), keys.config), patch) as object;
+  return [{ path: USER_FILE, content: toYaml(config) }, { path: DEPLOYMENT_FILE, content: deployment }, ...keys.files];
 }

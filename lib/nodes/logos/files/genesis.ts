@@ -1,14 +1,44 @@
 import { bytesToHex, hexToBytes } from "../../../core/bytes.ts";
 import { Writer } from "../../../model/chain/encoding.ts";
 import { type HeaderId, type Hex32, type TxHash, ZERO_ID } from "../../../model/chain/types.ts";
+import type { Json } from "../../../model/json.ts";
 import { encodeInscription, encodeLedgerTx, type JsonNote } from "../../real/transaction.ts";
 import { tagged } from "../../real/yaml.ts";
 import { DECLARE_OPCODE, type Declared, declarationOf, encodeDeclaration } from "../declarations.ts";
-import type { GenesisForm } from "../dialect.ts";
-import { POOL } from "../mining.ts";
+
 import { noteId } from "../transactions/note-id.ts";
 import { domainHash } from "../transactions/transaction.ts";
 import type { KeyedNode } from "./config.ts";
+
+/** The format of a genesis block with open notes. */
+export interface GenesisForm {
+  /** True if the length of the chain's name and its start time have eight bytes each, instead of one and four. */
+  readonly isWide: boolean;
+  /** The header field with the transaction hash: `block_root` is the hash itself, `body_root` hashes a list. */
+  readonly root: "block_root" | "body_root";
+  /** True if the header has a version field, which is part of its id. */
+  readonly isVersioned: boolean;
+  /** The field in which a declaration names the note that it locks. */
+  readonly noteField: "locked_note_id" | "service_note_id";
+  /** Set if the transaction has a fork digest, which is all zeros, and inscribes the pool of mining rewards. */
+  readonly hasFork?: true;
+}
+
+/** The content of a genesis block. */
+export interface GenesisOrder {
+  /** The chain's name, which stops nodes of other networks from joining. */
+  readonly chain: string;
+  /** The time of slot 0, in seconds since 1970. */
+  readonly startS: number;
+  /** At most 255, beginning with the nodes' stakes. */
+  readonly notes: readonly JsonNote[];
+  /** The nodes to declare for Blend, from the first node on. */
+  readonly providers: readonly KeyedNode[];
+  /** The least value with which a provider can be declared. */
+  readonly minStake: number;
+  /** The units for the rewards of miners. */
+  readonly pool: number;
+}
 
 export interface GenesisBlock {
   readonly id: HeaderId;
@@ -16,40 +46,27 @@ export interface GenesisBlock {
   /** The transaction root in the header. */
   readonly root: Hex32;
   /** The block in the format of the deployment file. */
-  readonly document: object;
+  readonly document: Json;
 }
 
-const zeros = (bytes: number) => "00".repeat(bytes);
-const noProof = () => ({ pi_a: zeros(32), pi_b: zeros(64), pi_c: zeros(32) });
+export const zeros = (bytes: number) => "00".repeat(bytes);
+export const noProof = () => ({ pi_a: zeros(32), pi_b: zeros(64), pi_c: zeros(32) });
 
-/**
- * Creates the genesis block. Nodes don't verify its proofs.
- * @param chain the chain's name, which stops nodes of other networks from joining
- * @param startS the time of slot 0, in seconds since 1970
- * @param notes at most 255, including the nodes' stakes
- * @param providers the nodes to declare for Blend. Each locks the note at its own position, which is its stake.
- * @param pool the units for the rewards of miners, if the form has them
- */
-export function genesisBlock(
-  form: GenesisForm,
-  chain: string,
-  startS: number,
-  notes: readonly JsonNote[],
-  providers: readonly KeyedNode[] = [],
-  pool = POOL,
-): GenesisBlock {
+/** Creates the genesis block. Each provider locks its stake. Nodes don't verify the block's proofs. */
+export function genesisBlock(form: GenesisForm, order: GenesisOrder): GenesisBlock {
+  const { notes, providers } = order;
   const transfer = { inputs: [], outputs: notes };
-  const inscription = bytesToHex(parametersOf(form, chain, startS, pool));
+  const inscription = bytesToHex(parametersOf(form, order));
   const declared = providers.map((node, index) => ({ node, note: noteId({ inputs: [], outputs: notes }, index) }));
   const ops = [
-    { opcode: 0, payload: transfer },
+    { opcode: 0, payload: transfer as Json },
     { opcode: 17, payload: messageOf(inscription) },
     ...declared.map(({ node, note }) => ({
       opcode: DECLARE_OPCODE,
       payload: { ...declarationOf(node), [form.noteField]: note },
     })),
   ];
-  const fork = form.hasForkDigest && ZERO_ID;
+  const fork = form.hasFork && ZERO_ID;
   const roots = genesisRoots(
     notes,
     inscription,
@@ -121,17 +138,17 @@ export function genesisId({ isVersioned }: Pick<GenesisForm, "isVersioned">, roo
   return domainHash("BLOCK_ID_V1", version, parentAndSlot, hexToBytes(root), leadership);
 }
 
-function parametersOf(form: GenesisForm, chain: string, startS: number, pool: number): Uint8Array {
-  const { lengthBytes, timeBytes, inscribesPool } = form;
+/** Writes the chain's name, its start time and its first nonce, with which the parameters of every genesis begin. */
+export function writeOrigin({ chain, startS }: GenesisOrder, isWide = false): Writer {
   const name = new TextEncoder().encode(chain);
-  const out = new Writer();
-  if (lengthBytes === 1) out.u8(name.length);
-  else out.u64(BigInt(name.length));
-  out.bytes(name);
-  if (timeBytes === 4) out.u32(startS);
-  else out.u64(BigInt(startS));
-  out.bytes(new Uint8Array(32));
+  const out = isWide
+    ? new Writer().u64(name.length).bytes(name).u64(startS)
+    : new Writer().u8(name.length).bytes(name).u32(startS);
+  return out.id(ZERO_ID);
+}
+
+function parametersOf({ isWide, hasFork }: GenesisForm, order: GenesisOrder): Uint8Array {
+  const out = writeOrigin(order, isWide);
   // Write the pool of mining rewards, and then an empty list of the keys whose notes don't count as stake.
-  if (inscribesPool) out.u64(BigInt(pool)).u32(0);
-  return out.finish();
+  return (hasFork ? out.u64(order.pool).u32(0) : out).finish();
 }

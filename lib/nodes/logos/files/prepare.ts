@@ -9,7 +9,8 @@ import type { Variables } from "../../real/ask-program.ts";
 import { unsupported } from "../../real/restrictions.ts";
 import { type Tracing, tracingOf } from "../../real/tracing.ts";
 import { type Build, findBuilds, labelOf } from "../builds.ts";
-import type { KeyRule } from "../dialect.ts";
+import { isAbleTo, type NodeDialect } from "../dialect.ts";
+import type { NoteScheme } from "../note-scheme.ts";
 import { findProgram } from "../program.ts";
 import { type CopyTools, chooseProofs } from "../proofs.ts";
 import { type ReleaseLimits, releaseLimits } from "../release-limits.ts";
@@ -20,7 +21,7 @@ import { bindLogos } from "./bind.ts";
 import type { ChainFiles } from "./definition.ts";
 import { finishedFileValidationErrors, logosChainValidationErrors, logosPatchValidationErrors } from "./patches.ts";
 
-const HINT = "Use programs of one chain, such as two releases from 0.3.1 to 0.3.6, or test each in its own run.";
+const HINT = "Use programs of one chain, such as two releases from 0.3.1 to 0.4.4, or test each in its own run.";
 
 /**
  * Refuses programs whose configuration files show that they can't share a chain with the first program. Other
@@ -33,6 +34,25 @@ function chainValidationErrors([first, ...others]: readonly Build[]): Validation
     const message = `${labelOf(first)} and ${labelOf(other)} can't share a chain: ${reason}`;
     return unsupported(`programs.${other.named?.name}`, message, HINT);
   });
+}
+
+/** One build must know eras. An older one may run beside it, so that a scenario can upgrade nodes before an era. */
+function eraValidationErrors({ chain }: Plan, builds: readonly Build[]): ValidationError[] {
+  if (!chain?.eras || builds.some(({ dialect }) => isAbleTo(dialect, "eras"))) return [];
+  const message = `chainWith sets eras, but nomos-run can't schedule any for ${builds.map(labelOf).join(" and ")}`;
+  return [
+    unsupported(
+      "chain.eras",
+      message,
+      "Remove eras from chainWith, or use release 0.4.0 or later with --node-bin alone.",
+    ),
+  ];
+}
+
+function snapshotValidationErrors({ snapshot }: Plan, build: Build): ValidationError[] {
+  if (!snapshot || !build.dialect.notes.keep) return [];
+  const message = `${labelOf(build)} has private notes, and a snapshot doesn't hold the secrets that spend them`;
+  return [{ code: "NR-SNAPSHOT-FIT", path: "snapshot", message, hint: "Start the scenario at the genesis." }];
 }
 
 function differenceOf(one: ChainFiles, other: ChainFiles): string | undefined {
@@ -54,7 +74,7 @@ export async function prepareLogos(
   env: Variables,
   path: string | undefined,
   tools?: CopyTools,
-): Promise<PreparedNodes & { readonly keyRule: KeyRule }> {
+): Promise<PreparedNodes & { readonly dialect: NodeDialect }> {
   const { plan } = request;
   const tracing = tracingOf(readEnvironment(env), plan, env["OTEL_EXPORTER_OTLP_PROTOCOL"]);
   const given = await findBuilds(request, env, usualPlace(plan, env, path));
@@ -68,18 +88,22 @@ export async function prepareLogos(
   // Add the commit to the version if nomos-run doesn't make the genesis. Otherwise keep the plain version, which
   // snapshots are compared by. Only runs whose genesis nomos-run makes can start from a snapshot.
   const version = first.sample.genesisId === null ? first.fullVersion : first.version;
+  const treatedAs = first.treatedAs ?? first.leadsTo;
   return {
     found: { program, version, ...(first.treatedAs && { isUntried: true }), ...(proofs && { proofs }) },
     build: first.fullVersion,
-    ...(first.treatedAs && { treatedAs: first.treatedAs }),
+    ...(treatedAs && { treatedAs }),
     ...(plan.programs && { programs }),
-    // A fork digest in the genesis covers the chain's start time, so that time can't be changed later. Release 0.3.1
-    // has a digest too, but uses it only in the names of gossip topics.
-    keepsChainStart: builds.some(({ sample }) => sample.deployment.includes("fork_digest")),
-    keyRule: first.dialect.keyRule,
+    // A fork digest covers the chain's start time, so that time can't be changed later.
+    keepsChainStart: builds.some(
+      ({ dialect, sample }) => isAbleTo(dialect, "eras") || sample.deployment.includes("fork_digest"),
+    ),
+    dialect: first.dialect,
     validationErrors: distinct([
       ...(ofProofs.validationErrors ?? []),
       ...chainValidationErrors(builds),
+      ...eraValidationErrors(plan, builds),
+      ...snapshotValidationErrors(plan, first),
       ...limits.flatMap(({ validationErrors }) => validationErrors),
     ]),
     warnings: distinct([ofProofs, ...limits].flatMap(({ warnings = [] }) => warnings)),

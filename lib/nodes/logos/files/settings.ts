@@ -97,14 +97,14 @@ export function timersConfig(settings: NodeSettings, dialect: NodeDialect): Json
   // Make the node save its timestamp every second. It measures how long it was offline from the last saved timestamp,
   // and by default saves one only once a minute.
   const offline = offlineGraceMs && {
-    grace_period: duration(offlineGraceMs, dialect),
-    state_recording_interval: dialect.second,
+    grace_period: dialect.duration(offlineGraceMs / 1_000),
+    state_recording_interval: dialect.duration(1),
   };
-  const kademlia = peerSearchMs && { periodic_bootstrap_interval_secs: peerSearchMs / 1_000 };
+  const kademlia = peerSearchMs && dialect.peerSearch(peerSearchMs / 1_000);
   const timers = {
     ...(offline && { cryptarchia: { service: { bootstrap: { offline_grace_period: offline } } } }),
     ...(kademlia && { network: { backend: { swarm: { kademlia } } } }),
-    ...(timeRequestMs && { time: { backend: { update_interval: duration(timeRequestMs, dialect) } } }),
+    ...(timeRequestMs && { time: { backend: { update_interval: dialect.duration(timeRequestMs / 1_000) } } }),
   };
   return merge(timers, limitsConfig(settings));
 }
@@ -146,11 +146,6 @@ export function returnConfig(
   const asked = isImpatient ? downloadConfig(peerIds.slice(0, 1)) : merge(downloadConfig(peerIds), PATIENT);
   const download = initialDownload ? asked : undefined;
   if (bootstrapPeriodMs === undefined) return download;
-  const bootstrap = { prolonged_bootstrap_period: duration(bootstrapPeriodMs, dialect) };
+  const bootstrap = { prolonged_bootstrap_period: dialect.duration(bootstrapPeriodMs / 1_000) };
   return merge({ cryptarchia: { service: { bootstrap } } }, download);
-}
-
-/** Formats a whole number of seconds in this release's duration format. */
-function duration(ms: number, { second }: NodeDialect): Json {
-  return second.replace("1", String(ms / 1_000));
 }

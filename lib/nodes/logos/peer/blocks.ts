@@ -10,7 +10,18 @@ import type { HeaderId, TxHash } from "../../../model/chain/types.ts";
 import type { Offer, TrueBlock } from "../../../model/peer.ts";
 import { domainHash } from "../transactions/transaction.ts";
 
-const FIELD_BYTES = { version: 1, parent: 32, slot: 8, root: 32, proof: 128, entropy: 32, key: 32, voucher: 32 };
+const FIELD_BYTES = {
+  version: 1,
+  parent: 32,
+  slot: 8,
+  fingerprint: 2,
+  root: 32,
+  proof: 128,
+  entropy: 32,
+  key: 32,
+  voucher: 32,
+  reward: 8,
+};
 type Field = keyof typeof FIELD_BYTES;
 const SIGNATURE_BYTES = 64;
 
@@ -41,16 +52,23 @@ interface Format {
 }
 
 const LAST_FIELDS = ["root", "proof", "entropy", "key", "voucher"] as const;
-/** The formats up to release 0.3.0, from 0.3.1, and from 0.4. A block shows which one its build has. */
+/** With private notes, a header has no key, and the commitment of the leader's reward stands in place of the voucher. */
+const UNSIGNED_FIELDS = ["parent", "root", "proof", "entropy", "voucher", "reward"] as const;
+/** The formats of August 2026, of releases 0.3, 0.4 and 0.5.0-rc.1, and of master. A block shows which one its build has. */
 const FORMATS: readonly Format[] = [
   { fields: ["version", "parent", "slot", ...LAST_FIELDS], encoding: "bincode" },
   { fields: ["slot", "parent", ...LAST_FIELDS], encoding: "bincode" },
   { fields: ["slot", "parent", ...LAST_FIELDS], encoding: "canonical" },
+  { fields: ["slot", ...UNSIGNED_FIELDS], encoding: "canonical" },
+  { fields: ["slot", "fingerprint", ...UNSIGNED_FIELDS], encoding: "canonical" },
 ];
 
+export const isSigned = ({ fields }: Format) => fields.includes("key");
+
 function read(bytes: Uint8Array, format: Format): BlockParts {
+  const signatureBytes = isSigned(format) ? SIGNATURE_BYTES : 0;
   return decode(bytes, "block", (input) => {
-    const signed = () => ({ header: readHeader(input, format), signature: input.bytes(SIGNATURE_BYTES) });
+    const signed = () => ({ header: readHeader(input, format), signature: input.bytes(signatureBytes) });
     // The count is untrusted, so don't preallocate: the list grows only as items are read.
     const list = <Item>(count: number, readItem: (index: number) => Item) => {
       const items: Item[] = [];
@@ -64,14 +82,14 @@ function read(bytes: Uint8Array, format: Format): BlockParts {
     const start = { format, header: readHeader(input, format), uncles: list(input.u8(), signed) };
     // In this format, transactions have no length prefix, so they can't be told apart. The test peer only passes them
     // on, so it stores the bytes of all of them as the first one.
-    const txs = list(input.u16(), () => input.bytes(Math.max(0, input.left - SIGNATURE_BYTES)));
-    return { ...start, txs, signature: input.bytes(SIGNATURE_BYTES) };
+    const txs = list(input.u16(), () => input.bytes(Math.max(0, input.left - signatureBytes)));
+    return { ...start, txs, signature: input.bytes(signatureBytes) };
   });
 }
 
 function readHeader(input: Reader, { fields }: Format): Header {
   const entries = fields.map((field) => [field, input.bytes(FIELD_BYTES[field])]);
-  return { version: new Uint8Array(), ...Object.fromEntries(entries) };
+  return Object.fromEntries([...Object.keys(FIELD_BYTES).map((field) => [field, new Uint8Array()]), ...entries]);
 }
 
 /**
@@ -82,7 +100,11 @@ export function readBlock({ id, bytes }: Pick<TrueBlock, "id" | "bytes">): Block
   for (const format of FORMATS) {
     const parts = attempt(() => read(Buffer.from(bytes, "hex"), format), ["NR-CHAIN-DECODE"]);
     if (!parts || idOf(parts.header) !== id) continue;
-    if (verifySignature(bytesToHex(parts.header.key), headerBytes(parts.header, format), parts.signature)) return parts;
+    if (
+      !isSigned(format) ||
+      verifySignature(bytesToHex(parts.header.key), headerBytes(parts.header, format), parts.signature)
+    )
+      return parts;
   }
   return null;
 }
@@ -94,9 +116,10 @@ export function headerBytes(header: Header, { fields }: Format): Uint8Array {
   return concatBytes(...fields.map((field) => header[field]));
 }
 
-/** The id hashes the fields in the same order in every format. */
-function idOf({ version, parent, slot, root, voucher, entropy, proof, key }: Header): HeaderId {
-  return domainHash("BLOCK_ID_V1", version, parent, slot, root, voucher, entropy, proof, key);
+/** The id of an unsigned header leaves out the proof, because the proof is bound to the id. */
+function idOf({ version, parent, slot, fingerprint, root, voucher, reward, entropy, proof, key }: Header): HeaderId {
+  const signed = key.length > 0 ? [proof, key] : [];
+  return domainHash("BLOCK_ID_V1", version, parent, slot, fingerprint, root, voucher, reward, entropy, ...signed);
 }
 
 const joined = (uncles: readonly SignedHeader[], format: Format) =>

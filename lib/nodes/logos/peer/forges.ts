@@ -20,6 +20,7 @@ import {
   type EncodedTx,
   encoded,
   headerBytes,
+  isSigned,
   partsOf,
   type SignedHeader,
 } from "./blocks.ts";
@@ -48,23 +49,29 @@ export function resigned({ block, random }: Pick<Material, "block" | "random">, 
     slot: new Writer().u64(slot).finish(),
     root: hexToBytes(changes.root ?? bodyRoot(uncles, txs, format)),
     proof,
-    key: hexToBytes(signer.key),
+    // Without a key, another reward makes the block differ from the original.
+    ...(isSigned(format) ? { key: hexToBytes(signer.key) } : { voucher: otherVoucher(original, random) }),
   };
-  const signature = signer.sign(headerBytes(header, format));
+  const signature = isSigned(format) ? signer.sign(headerBytes(header, format)) : new Uint8Array();
   return { format, header, signature, uncles, txs: txs.map(({ bytes }) => bytes) };
 }
 
 /** The proof doesn't bind the voucher, so this block has a new id, a valid proof, and only an invalid signature. */
 function withOtherVoucher({ block, random }: Material): BlockParts {
   const parts = partsOf(block);
-  const voucher = concatBytes(random.bytes(16), parts.header.voucher.subarray(16));
-  return { ...parts, header: { ...parts.header, voucher } };
+  return { ...parts, header: { ...parts.header, voucher: otherVoucher(parts.header, random) } };
 }
 
-function message({ random, forkDigest = "" }: Material, length: number, isForged = false): EncodedTx {
+function otherVoucher({ voucher }: BlockParts["header"], random: Random): Uint8Array {
+  return concatBytes(random.bytes(16), voucher.subarray(16));
+}
+
+function message({ block, random, forkDigest = "" }: Material, length: number, isForged = false): EncodedTx {
   const signer = signerOf(random.bytes(32));
   const fields = { channel_id: randomId(random), parent: ZERO_ID, signer: signer.key };
-  const bytes = encodeInscription({ ...fields, inscription: new Uint8Array(length) });
+  // With private notes, a message ends with its number of steps.
+  const steps = new Uint8Array(isSigned(partsOf(block).format) ? 0 : 2);
+  const bytes = concatBytes(encodeInscription({ ...fields, inscription: new Uint8Array(length) }), steps);
   const id = idOfTransaction({ fork_digest: forkDigest }, [{ opcode: INSCRIBE, bytes }]);
   const signature = signer.sign(hexToBytes(id));
   const proof = isForged ? flipped(signature, 32) : signature;
@@ -152,7 +159,12 @@ const changing = (change: (parts: BlockParts) => Partial<BlockParts>) => (block:
 };
 
 export const DAMAGES: PeerRules["damages"] = {
-  "damaged-signature": changing(unsigned),
+  // The proof signs a header that has no key. Its last bit is the sign of a point, so the changed proof is well formed.
+  "damaged-signature": changing((parts) =>
+    isSigned(parts.format)
+      ? unsigned(parts)
+      : { header: { ...parts.header, proof: flipped(parts.header.proof, PROOF_BYTES - 1, 128) } },
+  ),
   "changed-body": changing((parts) => ({ uncles: parts.uncles.length > 0 ? parts.uncles.slice(1) : [parts] })),
   "unknown-version": (block) =>
     partsOf(block).header.version.length === 0

@@ -3,7 +3,7 @@ import type { Clock } from "../../../core/clock.ts";
 import { waitFor } from "../../../core/wait.ts";
 import { Writer } from "../../../model/chain/encoding.ts";
 import type { HeaderId } from "../../../model/chain/types.ts";
-import type { DownloadAnswer, PeerLink } from "../../../model/peer.ts";
+import type { DownloadAnswer, DownloadEncoding, PeerLink } from "../../../model/peer.ts";
 import { Answers } from "../../peer/answers.ts";
 import type { QuicConnection, QuicStream } from "./quic.ts";
 import * as wire from "./wire.ts";
@@ -47,13 +47,15 @@ export class Libp2pLink implements PeerLink {
   /** The name of the protocol for downloads. */
   readonly #downloads: string;
   readonly #clock: Clock;
+  readonly #messages: ReturnType<typeof wire.downloadMessages>;
   readonly #answers = new Answers();
   readonly #topics = new Set<string>();
   /** The add-on closes a stream when it is garbage-collected, so streams that must stay silent are kept here. */
   readonly #silent: QuicStream[] = [];
   #gossip: ReturnType<typeof dial> | undefined;
 
-  constructor(connection: QuicConnection, downloads: string, clock: Clock) {
+  constructor(connection: QuicConnection, downloads: string, clock: Clock, encoding: DownloadEncoding = "bincode") {
+    this.#messages = wire.downloadMessages(encoding);
     this.#connection = connection;
     this.#downloads = downloads;
     this.#clock = clock;
@@ -61,12 +63,12 @@ export class Libp2pLink implements PeerLink {
   }
 
   /** Resolves once the node has announced its protocol for downloads, and its topic of blocks. */
-  static async open(connection: QuicConnection, clock: Clock): Promise<Libp2pLink> {
+  static async open(connection: QuicConnection, clock: Clock, encoding?: DownloadEncoding): Promise<Libp2pLink> {
     try {
       const protocols = wire.protocolsIn(await (await dial(connection, IDENTIFY)).reader.delimited());
       const downloads = protocols.find((name) => DOWNLOADS.test(name));
       if (!downloads) throw wire.brokenLink(`the node announces no known protocol for downloads: ${few(protocols)}`);
-      const link = new Libp2pLink(connection, downloads, clock);
+      const link = new Libp2pLink(connection, downloads, clock, encoding);
       await link.#subscribed("blocks");
       return link;
     } catch (thrown) {
@@ -82,11 +84,11 @@ export class Libp2pLink implements PeerLink {
   }
 
   async download(want: HeaderId, known: readonly HeaderId[]): Promise<readonly string[] | null> {
-    const asked = await this.#ask(wire.blocksRequest(want, known));
+    const asked = await this.#ask(this.#messages.blocksRequest(want, known));
     if (!asked) return null;
     const blocks: string[] = [];
     for (let message = asked.first; blocks.length < MOST_BLOCKS; message = await asked.reader.packed()) {
-      const response = wire.readResponse(message);
+      const response = this.#messages.readResponse(message);
       if (response === "failure") return null;
       if (response === "end") break;
       blocks.push(bytesToHex(response));
@@ -105,7 +107,7 @@ export class Libp2pLink implements PeerLink {
   async flush(): Promise<void> {
     await this.#clock.sleep(FLUSH.afterMs);
     for (let i = 0; i < FLUSH.requests; i++) {
-      if (!(await this.#ask(wire.tipRequest()))) throw wire.brokenLink("the node drops requests for its tip");
+      if (!(await this.#ask(this.#messages.tipRequest()))) throw wire.brokenLink("the node drops requests for its tip");
     }
   }
 
@@ -160,21 +162,21 @@ export class Libp2pLink implements PeerLink {
     }
     await stream.write(wire.line(protocol));
     while (protocol === GOSSIP) for (const topic of wire.topicsIn(await reader.delimited())) this.#topics.add(topic);
-    const want = wire.wantedIn(await reader.packed());
+    const want = this.#messages.wantedIn(await reader.packed());
     if (want !== null) return await this.#answers.give(want, (answer) => this.#send(stream, answer));
-    await stream.write(wire.noTip());
+    await stream.write(this.#messages.noTip());
     await stream.finishWrite();
   }
 
   async #send(stream: QuicStream, { want, delayMs, blocks, ending }: DownloadAnswer): Promise<boolean> {
     if (delayMs) await this.#clock.sleep(delayMs);
-    for (const block of blocks) await stream.write(wire.blockResponse(Buffer.from(block, "hex")));
+    for (const block of blocks) await stream.write(this.#messages.blockResponse(Buffer.from(block, "hex")));
     if (ending === "overlong") return await sendOverlong(stream);
     if (ending === "silence") {
       this.#silent.push(stream);
       return false;
     }
-    const last = ending === "refusal" ? wire.notFound(want) : wire.endResponse();
+    const last = ending === "refusal" ? this.#messages.notFound(want) : this.#messages.endResponse();
     await stream.write(ending === "break" ? last.subarray(0, -1) : last);
     await stream.finishWrite();
     return false;

@@ -1,7 +1,10 @@
+import * as v from "valibot";
 import { bytesToHex } from "../../../core/bytes.ts";
 import { must } from "../../../core/errors.ts";
 import { Writer } from "../../../model/chain/encoding.ts";
 import type { PeerRules } from "../../../model/peer.ts";
+import type { NodeDialect } from "../dialect.ts";
+import { boundSchema } from "../transactions/acts.ts";
 import { whyNoAddon } from "./addon.ts";
 import { encoded, partsOf, readBlock } from "./blocks.ts";
 import { DAMAGES, FORGES, randomId, resigned } from "./forges.ts";
@@ -21,11 +24,25 @@ export const logosPeer: PeerRules = {
     const orphan = encoded(resigned({ block, random }, { parent: randomId(random) }));
     return { ...orphan, gossip: must(orphan.gossip, "the proposal of an empty block") };
   },
-  transaction({ binary }) {
+  transaction({ body, binary }) {
     const bytes = binary?.();
-    return bytes ? bytesToHex(new Writer().u64(bytes.length).bytes(bytes).finish()) : null;
+    // Since transactions name their fork, gossip carries them without a length.
+    return bytes
+      ? bytesToHex(v.is(boundSchema, body) ? bytes : new Writer().u64(bytes.length).bytes(bytes).finish())
+      : null;
   },
-  proofReason: /Ledger\(InvalidProof\)|reason: InvalidProof/,
+  proofReason: /Ledger\(InvalidProof\)|InvalidLeaderProof|reason: InvalidProof/,
   provoked:
     /^(?:Failed to process block|Error processing (?:reconstructed|orphan downloader) block|Proposal header failed the checks|Failed to reconstruct block from proposal: NoMatching|LeaderProof verification failed|Error while (?:fetching blocks|starting download|processing incoming request)|Failed to enqueue block for orphan processing)/,
 };
+
+/** Returns the rules for one build. */
+export function peerFor({ downloads, notes }: Pick<NodeDialect, "downloads" | "notes">): PeerRules {
+  const { "false-signature": _, "uncle-with-false-signature": _uncle, ...unsigned } = FORGES;
+  return {
+    ...logosPeer,
+    contactOf: (node) => ({ ...logosPeer.contactOf(node), protocol: "libp2p", encoding: downloads }),
+    // The proof of a private note signs the header, which has no signature to forge.
+    ...(notes.keep && { forges: unsigned }),
+  };
+}

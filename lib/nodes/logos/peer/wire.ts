@@ -3,9 +3,10 @@
 import protobuf from "protobufjs/minimal.js";
 import { concatBytes } from "../../../core/bytes.ts";
 import { CodedError } from "../../../core/errors.ts";
-import { decode } from "../../../model/chain/binary.ts";
+import { decode, type Reader } from "../../../model/chain/binary.ts";
 import { Writer } from "../../../model/chain/encoding.ts";
 import type { HeaderId } from "../../../model/chain/types.ts";
+import type { DownloadEncoding } from "../../../model/peer.ts";
 import type { QuicStream } from "./quic.ts";
 
 /** The node's limit for a message of either protocol. */
@@ -103,7 +104,6 @@ export function protocolsIn(message: Uint8Array): string[] {
   return fieldsOf(message, FIELD.protocols).map((protocol) => new TextDecoder().decode(protocol));
 }
 
-/** The variants of the node's enums, which bincode writes as 32 bits. */
 const REQUEST = { blocks: 0, tip: 1 } as const;
 const RESPONSE = { block: 0, end: 1, failure: 2 } as const;
 const BLOCK_NOT_FOUND = 0;
@@ -114,36 +114,45 @@ function packed(write: (out: Writer) => Writer): Uint8Array {
   return new Writer().u32(body.length).bytes(body).finish();
 }
 
-export const tipRequest = () => packed((out) => out.u32(REQUEST.tip));
-export const noTip = () => packed((out) => out.u32(TIP_FAILURE).u64(0));
-export const blockResponse = (block: Uint8Array) =>
-  packed((out) => out.u32(RESPONSE.block).u64(block.length).bytes(block));
-export const endResponse = () => packed((out) => out.u32(RESPONSE.end));
-export const notFound = (id: HeaderId) => packed((out) => out.u32(RESPONSE.failure).u32(BLOCK_NOT_FOUND).id(id));
+/**
+ * Returns the messages of a download. Bincode writes a variant in 32 bits and a length in 64. The canonical encoding
+ * writes each in a byte, and lets a block take the rest of its message.
+ */
+export function downloadMessages(encoding: DownloadEncoding) {
+  const isBincode = encoding === "bincode";
+  const variant = (out: Writer, value: number) => (isBincode ? out.u32(value) : out.u8(value));
+  const length = (out: Writer, value: number) => (isBincode ? out.u64(value) : out.u8(value));
+  const variantIn = (input: Reader) => (isBincode ? input.u32() : input.u8());
+  return {
+    tipRequest: () => packed((out) => variant(out, REQUEST.tip)),
+    noTip: () => packed((out) => length(variant(out, TIP_FAILURE), 0)),
+    blockResponse: (block: Uint8Array) =>
+      packed((out) => (isBincode ? out.u32(RESPONSE.block).u64(block.length) : out.u8(RESPONSE.block)).bytes(block)),
+    endResponse: () => packed((out) => variant(out, RESPONSE.end)),
+    notFound: (id: HeaderId) => packed((out) => variant(variant(out, RESPONSE.failure), BLOCK_NOT_FOUND).id(id)),
 
-/** The request uses the first known block as both the tip and the last final block. */
-export function blocksRequest(want: HeaderId, [first = want, ...others]: readonly HeaderId[]): Uint8Array {
-  return packed((out) => {
-    out.u32(REQUEST.blocks).id(want).id(first).id(first).u64(others.length);
-    for (const id of others) out.id(id);
-    return out;
-  });
-}
+    /** The request uses the first known block as both the tip and the last final block. */
+    blocksRequest: (want: HeaderId, [first = want, ...others]: readonly HeaderId[]) =>
+      packed((out) => {
+        length(variant(out, REQUEST.blocks).id(want).id(first).id(first), others.length);
+        for (const id of isBincode ? others : others.toSorted()) out.id(id);
+        return out;
+      }),
 
-/** Returns the block that a request asks for, or null if it asks for the tip. */
-export function wantedIn(request: Uint8Array): HeaderId | null {
-  return decode(request, "request", (input) => {
-    const want = input.u32() === REQUEST.blocks ? input.id() : null;
-    input.bytes(input.left);
-    return want;
-  });
-}
+    /** Returns the block that a request asks for, or null if it asks for the tip. */
+    wantedIn: (request: Uint8Array): HeaderId | null =>
+      decode(request, "request", (input) => {
+        const want = variantIn(input) === REQUEST.blocks ? input.id() : null;
+        input.bytes(input.left);
+        return want;
+      }),
 
-export function readResponse(response: Uint8Array): Uint8Array | "end" | "failure" {
-  return decode(response, "response", (input) => {
-    const variant = input.u32();
-    if (variant === RESPONSE.block) return input.bytes(input.safeInteger());
-    input.bytes(input.left);
-    return variant === RESPONSE.end ? "end" : "failure";
-  });
+    readResponse: (response: Uint8Array): Uint8Array | "end" | "failure" =>
+      decode(response, "response", (input) => {
+        const kind = variantIn(input);
+        if (kind === RESPONSE.block) return input.bytes(isBincode ? input.safeInteger() : input.left);
+        input.bytes(input.left);
+        return kind === RESPONSE.end ? "end" : "failure";
+      }),
+  };
 }

@@ -37,9 +37,16 @@ export interface ActForms {
   readonly hasChannelBalances: boolean;
   /** True if the withdrawal of a declaration names the locked note. */
   readonly retiresWithNote: boolean;
+  /** True if the signatures of a channel's keys are a map from each key's index, instead of a list. */
+  readonly mapsSignatures: boolean;
 }
 
-export const USUAL_FORMS: ActForms = { chainsConfigurations: false, hasChannelBalances: false, retiresWithNote: true };
+export const USUAL_FORMS: ActForms = {
+  chainsConfigurations: false,
+  hasChannelBalances: false,
+  retiresWithNote: true,
+  mapsSignatures: false,
+};
 
 /** A declaration's id and nonce as a node lists them. Each build may derive them differently. */
 export type Listed = Pick<Declaration, "id" | "nonce">;

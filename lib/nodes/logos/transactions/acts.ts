@@ -4,7 +4,7 @@ import { CodedError, must } from "../../../core/errors.ts";
 import type { Signer } from "../../../model/chain/keys.ts";
 import type { TxHash } from "../../../model/chain/types.ts";
 import type { NodeClient } from "../../../model/node/node-client.ts";
-import type { Act, ChainOperations, OperationsClient, TxAnswer } from "../../../model/operations.ts";
+import type { Act, ChainFeature, ChainOperations, OperationsClient, TxAnswer } from "../../../model/operations.ts";
 import type { Plan } from "../../../model/plan.ts";
 import { Caller } from "../../client/caller.ts";
 import { rewardsOf } from "../api/decode.ts";
@@ -16,45 +16,53 @@ import { ECONOMY } from "../economy.ts";
 import { overlaid } from "../files/overlaid.ts";
 import { PADDING_KEY } from "../keys.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "../ledger.ts";
-import { type EncodedAct, encodeAct, idOfAct, type Listed, sizeOf, USUAL_FORMS } from "./act-encoding.ts";
+import { keeperOf, type NoteScheme } from "../note-scheme.ts";
+import { type ActForms, type EncodedAct, encodeAct, type Listed, sizeOf, USUAL_FORMS } from "./act-encoding.ts";
 import { encodeSigned } from "./binary.ts";
 import { gasOf } from "./costs.ts";
 import { noteId, operationId, outputId } from "./note-id.ts";
 import { headBytes, idOfTransaction } from "./transaction.ts";
-import { INPUTS_PER_TRANSFER } from "./wallets.ts";
 
 /** A price rises by an eighth in an epoch, rounded up. This reserve covers four such rises. */
-const reserved = (price: number) => 2 * price + 3;
+export const reserved = (price: number) => 2 * price + 3;
 const RESERVE_PERCENT = 400;
 /** A node needs some seconds to read a request of several megabytes. */
 const SUBMIT_MS = 25_000;
 const QUOTED = 200;
 
 /** Returns all operations of `logos-blockchain-node`. */
-export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations {
-  const blockBytes = ECONOMY.max_transactions_size;
+export function logosOperations({ chain }: Pick<Plan, "chain">, notes: NoteScheme): ChainOperations {
+  // A valid transaction must fit into the blocks of every era, because it may wait until the next one.
+  const least = (usual: number, key: "blockBytes" | "blockTransactions") =>
+    Math.min(usual, ...(chain?.eras ?? []).map((era) => era[key] ?? usual));
+  const blockBytes = least(ECONOMY.max_transactions_size, "blockBytes");
+  const features: ChainFeature[] = [
+    "fees",
+    "open-notes",
+    "channels",
+    "signature-lists",
+    "channel-notes",
+    "funding",
+    "node-wallet",
+    "any-order",
+    // What is too large for one era may fit into another.
+    ...(chain?.eras?.some((era) => era.blockBytes) ? [] : (["excess"] as const)),
+    // Blend would wait for the providers that a wallet declares, and no node runs them.
+    ...(chain?.blend || chain?.eras?.some((era) => era.minStake)
+      ? []
+      : (["declarations", "unique-providers", "withdrawal-notes"] as const)),
+  ];
   return {
-    // Don't offer declarations of providers on a chain with Blend. Blend would wait for the providers that a wallet
-    // declares, and no node runs them.
-    features: [
-      "fees",
-      "channels",
-      "channel-notes",
-      "funding",
-      "node-wallet",
-      "any-order",
-      "excess",
-      ...(chain?.blend ? [] : (["declarations", "unique-providers", "withdrawal-notes"] as const)),
-    ],
+    features: features.filter((feature) => !notes.lacks.includes(feature)),
     limits: {
-      inputs: INPUTS_PER_TRANSFER,
-      outputs: 255,
+      inputs: notes.limits.inputs,
+      outputs: notes.limits.outputs,
       messages: 254,
-      messageBytes: (blockBytes * 7) / 8,
+      messageBytes: Math.floor((blockBytes * 7) / 8),
       blockBytes,
-      blockTxs: ECONOMY.max_transactions,
+      blockTxs: least(ECONOMY.max_transactions, "blockTransactions"),
     },
-    tipAfter: (act) => idOfAct(act),
+    tipAfter: notes.messageId,
     overHttp: {
       // A transaction with a fork digest can't be replayed, because the digest may cover its network's start time.
       submission: ({ id, body }) =>
@@ -66,7 +74,7 @@ export function logosOperations({ chain }: Pick<Plan, "chain">): ChainOperations
   };
 }
 
-const boundSchema = v.object({ mantle_tx: v.object({ fork_digest: v.string() }) });
+export const boundSchema = v.object({ mantle_tx: v.object({ fork_digest: v.string() }) });
 const transferSchema = v.object({
   inputs: v.array(v.string()),
   outputs: v.array(v.object({ value: v.number(), pk: v.string() })),
@@ -96,11 +104,12 @@ export function operationsClient(
     throw new CodedError("NR-NODE-STATE", `${node} doesn't list the declaration`);
   }
 
-  async function proofOf({ owners, signer, signatures }: EncodedAct, id: TxHash, signal: AbortSignal) {
+  async function proofOf({ owners, signer, signatures }: EncodedAct, id: TxHash, forms: ActForms, signal: AbortSignal) {
     const by = (key: Signer) => bytesToHex(key.sign(hexToBytes(id)));
     if (signatures) {
       const indexed = signatures.map((one) => ({ signature: by(one.signer), channel_key_index: one.index }));
-      return { ChannelMultiSigProof: { signatures: indexed } };
+      const mapped = Object.fromEntries(indexed.map((one) => [one.channel_key_index, one.signature]));
+      return { ChannelMultiSigProof: { signatures: forms.mapsSignatures ? mapped : indexed } };
     }
     if (!owners) return signer && { Ed25519Sig: by(signer) };
     if (owners.length === 0) {
@@ -113,15 +122,16 @@ export function operationsClient(
     return signer ? { ZkAndEd25519Sigs: { zk_sig: sig, ed25519_sig: by(signer) } } : { ZkSig: sig };
   }
 
-  return {
+  const operations: OperationsClient = {
     async lacks(signal) {
       const { isFree } = await probeFees(caller, signal);
-      const { hasChannelBalances, retiresWithNote } = await probeForms(caller, signal);
+      const { hasChannelBalances, retiresWithNote, mapsSignatures } = await probeForms(caller, signal);
       return [
         ...(isFree ? (["fees", "funding"] as const) : []),
         // No request shows whether providers must be unique. Infer that from support for notes in channels, which the
         // node gained on the same day.
         ...(hasChannelBalances ? (["channel-notes", "unique-providers"] as const) : []),
+        ...(mapsSignatures ? (["signature-lists"] as const) : []),
         ...(retiresWithNote ? [] : (["withdrawal-notes"] as const)),
       ];
     },
@@ -150,7 +160,7 @@ export function operationsClient(
       const id = idOfTransaction(fork, encoded);
       const ops_proofs: object[] = [];
       for (const one of encoded) {
-        const proof = await proofOf(one, id, signal);
+        const proof = await proofOf(one, id, forms, signal);
         if (proof) ops_proofs.push(proof);
       }
       const ops = encoded.map(({ opcode, payload }) => ({ opcode, payload: payload() }));
@@ -223,4 +233,5 @@ export function operationsClient(
       return note ? { id: note.id, pk: note.owner, value: Number(note.value) } : null;
     },
   };
+  return { ...operations, ...keeperOf(caller)?.operations(caller, operations) };
 }

@@ -21,16 +21,32 @@ const zk = v.pipe(
 );
 const proofSchema = v.union([
   v.object({ ZkSig: zk }),
+  v.pipe(
+    v.object({ ZkTransfer: zk }),
+    v.transform(({ ZkTransfer }) => ({ ZkSig: ZkTransfer })),
+  ),
+  v.pipe(
+    v.object({ ChannelInscribe: v.object({ signature: bytes }) }),
+    v.transform(({ ChannelInscribe }) => ({ Ed25519Sig: ChannelInscribe.signature })),
+  ),
   v.object({ Ed25519Sig: bytes }),
   v.object({ ZkAndEd25519Sigs: v.object({ zk_sig: zk, ed25519_sig: bytes }) }),
   v.object({
     ChannelMultiSigProof: v.object({
-      signatures: v.array(v.object({ signature: bytes, channel_key_index: v.number() })),
+      signatures: v.union([
+        v.array(v.object({ signature: bytes, channel_key_index: v.number() })),
+        v.pipe(
+          v.record(v.string(), bytes),
+          v.transform((map) =>
+            Object.entries(map).map(([index, signature]) => ({ signature, channel_key_index: Number(index) })),
+          ),
+        ),
+      ]),
     }),
   }),
 ]);
 
-function encodeProof(json: object): Uint8Array {
+export function encodeProof(json: object): Uint8Array {
   const parsed = v.safeParse(proofSchema, json);
   if (!parsed.success)
     throw new CodedError("NR-PEER-UNTESTED", "the node's proofs have a form that the test peer doesn't know");

@@ -14,11 +14,12 @@ import { merge } from "../../merge.ts";
 import { ANSWER_MS, askProgram } from "../../real/ask-program.ts";
 import type { NetworkPlan } from "../../real/network.ts";
 import { declarationOf } from "../declarations.ts";
-import { type KeyRule, NODE_DIALECTS, type NodeDialect } from "../dialect.ts";
+import type { NodeDialect } from "../dialect.ts";
 import type { KeyedNode } from "../files/config.ts";
 import type { ChainFiles, ChainSource } from "../files/definition.ts";
 import { nodeFiles } from "../files/files.ts";
-import { nodeKeys } from "../keys.ts";
+import { NODE_DIALECTS } from "../generations/releases.ts";
+import { type KeyRule, nodeKeys } from "../keys.ts";
 import { keyedNodes, notesOf } from "../network.ts";
 import { type Checkout, keyRuleOf, TOOL } from "./checkout.ts";
 import { parseYaml, patched, readText, writeYaml } from "./document.ts";
@@ -65,7 +66,7 @@ export async function ceremonyOf(checkout: Checkout, ownTemplate?: string): Prom
     const filesOf = (name: string, patch?: Json) => nodeFiles(plan, { nodes, deployment }, dialect, name, patch);
     return { genesisId: null, deployment, filesOf };
   };
-  const dialects = NODE_DIALECTS.map((dialect) => ({ ...dialect, keyRule }));
+  const dialects = NODE_DIALECTS.filter(({ notes }) => notes.keyRule === keyRule);
   return {
     label: `the files from the checkout ${checkout.folder}${ownTemplate ? ` and the template ${ownTemplate}` : ""}`,
     digest: digestOf([await programDigest(checkout.tool), writeYaml(samples)]),

@@ -8,8 +8,8 @@ import { askTool } from "../../../host/programs/ask-tool.ts";
 import { ANSWER_MS, askProgram, type Variables } from "../../real/ask-program.ts";
 import { elementFromHex } from "../../real/keys.ts";
 import { versionOf } from "../../real/program.ts";
-import { KEY_RULES, type KeyRule } from "../dialect.ts";
-import { zkKey } from "../keys.ts";
+
+import { KEY_RULES, type KeyRule, zkKey } from "../keys.ts";
 import { PROGRAM } from "../program.ts";
 
 export const TOOL = "logos-blockchain-tools-genesis";

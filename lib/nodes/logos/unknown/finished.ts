@@ -12,10 +12,11 @@ import type { RenderedFile } from "../../../model/node/node-program.ts";
 import type { Json } from "../../../model/plan.ts";
 import { isObject, merge } from "../../merge.ts";
 import type { NetworkPlan } from "../../real/network.ts";
-import { NODE_DIALECTS, type NodeDialect } from "../dialect.ts";
+import type { NodeDialect } from "../dialect.ts";
 import { placeConfig } from "../files/config.ts";
 import type { ChainFiles, ChainSource } from "../files/definition.ts";
 import { DEPLOYMENT_FILE, USER_FILE } from "../files/files.ts";
+import { NODE_DIALECTS } from "../generations/releases.ts";
 import { keyedNodes } from "../network.ts";
 import { parseYaml, patched, readText, valueAt, writeYaml } from "./document.ts";
 
@@ -44,7 +45,8 @@ interface FinishedNode {
 export async function readFinished(folder: string, count: number): Promise<ChainSource> {
   const path = join(folder, DEPLOYMENT_FILE);
   const text = await readText(path, LAYOUT);
-  const startMs = startOf(parseYaml(text, path), path);
+  const parsed = parseYaml(text, path);
+  const startMs = startOf(parsed, path);
   const given = await readNodes(folder, count);
   const define = async (plan: NetworkPlan, binding: Binding, dialect: NodeDialect): Promise<ChainFiles> => {
     const nodes = keyedNodes(plan, binding);
@@ -60,7 +62,9 @@ export async function readFinished(folder: string, count: number): Promise<Chain
   };
   return {
     label: `the files in ${folder}`,
-    definitions: NODE_DIALECTS.map((dialect) => ({ dialect, define: (plan, bound) => define(plan, bound, dialect) })),
+    definitions: NODE_DIALECTS.filter(({ notes }) => notes.genesisOf(parsed).some(({ type }) => type === "mint")).map(
+      (dialect) => ({ dialect, define: (plan, bound) => define(plan, bound, dialect) }),
+    ),
   };
 }
 

@@ -3,7 +3,7 @@ import { DEFAULT_BLEND, TESTNETS, testnetName } from "../../../model/node/chain-
 import type { Json } from "../../../model/plan.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
 import { BLEND_WORK, EASY_BLEND_WORK, fraction, minStakeOf, NO_BLEND, UNCLE_WINDOW } from "../files/deployment.ts";
-import { rewardSettings } from "../mining.ts";
+import { firstReward, rewardSettings } from "../mining.ts";
 import { LEARNING_RATE } from "../protocol.ts";
 import { valueAt, withValues } from "./document.ts";
 
@@ -23,13 +23,13 @@ export const SETTING_KEYS = [
  */
 export function fillTemplate(template: Json, plan: NetworkPlan, path: string): Json {
   const { consensus, chain = {} } = plan;
-  const epoch = epochConfig(chain.epoch) as Record<string, Json>;
+  const epoch = epochConfig(chain.epoch);
   const needed = {
     security_param: consensus.k,
     slot_activation_coeff: fraction(consensus.f),
     ...slotValue(template, consensus.slotMs / 1_000),
     ...(chain.epoch && epoch),
-    ...(chain.mining && rewardSettings(chain.mining)),
+    ...(chain.mining && rewardSettings(plan)),
     ...(chain.blend && {
       minimum_network_size: chain.blend.minProviders,
       num_blend_layers: chain.blend.layers,
@@ -64,6 +64,7 @@ export function fillTemplate(template: Json, plan: NetworkPlan, path: string): J
       base_difficulty: BLEND_WORK.base_difficulty,
       target_transactions_per_block: TESTNETS[testnetName(chain.publicNetwork)].transactionsPerBlock,
     }),
+    ...(chain.mining && firstReward(plan)),
     ...needed,
   });
 }

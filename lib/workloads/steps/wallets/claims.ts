@@ -101,7 +101,7 @@ export class Claims {
       );
       // If a block has come meanwhile, it may have taken the transactions from the mempool.
       if ((await client.info(options)).tip !== view.tip) return;
-      lost = lost.filter((_, index) => statuses[index]?.type === "unknown");
+      lost = lost.filter((_, index) => ["unknown", "retained"].includes(statuses[index]?.type ?? ""));
     }
     const gone = new Set(lost);
     const isKept = (tx: Issued) => !gone.has(tx);

@@ -9,6 +9,7 @@ export type ChannelAct = (typeof CHANNEL_ACTS)[number];
 
 interface KindOfFlaw {
   readonly needs: ChainFeature | null;
+  readonly alsoNeeds?: ChainFeature;
   /** Text that completes "a transaction that ...". */
   readonly words: string;
   /**
@@ -29,6 +30,8 @@ interface KindOfFlaw {
 }
 
 const mustRefuse = true;
+/** With private notes, no true proof of these flaws can be had, and a false proof would hide the flaw. */
+const OPEN = { alsoNeeds: "open-notes" } as const;
 export const DEPOSITING = "open a channel, deposit a note";
 const OF_SIGNATURES = { needs: "channels", in: ["withdraw", "move", "configure"] } as const;
 const OF_NOTES = { needs: "channel-notes", in: ["deposit", "withdraw", "move"] } as const;
@@ -38,19 +41,23 @@ const OF_MOVES = { needs: "channel-notes", in: ["move"] } as const;
 const TABLE = {
   "wrong-owner": { needs: null, words: "is signed by another key than that of its input" },
   overspend: { needs: null, words: "pays more than it spends" },
-  "input-twice": { needs: null, words: "has the same input twice" },
-  "spent-input": { setUp: "send a payment", needs: null, words: "spends a note which is already spent" },
+  "input-twice": { ...OPEN, needs: null, words: "has the same input twice" },
+  "spent-input": { ...OPEN, setUp: "send a payment", needs: null, words: "spends a note which is already spent" },
   "unknown-input": { needs: null, words: "spends a note which doesn't exist" },
-  "no-inputs": { needs: null, mustRefuse, words: "has no inputs" },
-  "zero-output": { needs: null, mustRefuse, words: "has an output of 0 tokens" },
+  "no-inputs": { ...OPEN, needs: null, mustRefuse, words: "has no inputs" },
+  "zero-output": { ...OPEN, needs: null, mustRefuse, words: "has an output of 0 tokens" },
   "forged-message": { needs: null, mustRefuse, words: "has a message with a forged signature" },
   "foreign-author": { needs: null, words: "writes into the channel of another key" },
   "unknown-parent": { needs: null, words: "has a message whose parent doesn't exist" },
   "stale-parent": { needs: null, words: "has a message whose parent already has a successor" },
-  "overflowing-outputs": { needs: "excess", words: "has outputs whose sum only fits after an overflow" },
-  "no-fee": { needs: "fees", words: "pays no fee" },
-  "overspend-in-first": { needs: "fees", words: "has two transfers, of which the first pays more than it spends" },
-  "input-in-two-transfers": { needs: "fees", words: "has two transfers with the same input" },
+  "overflowing-outputs": { ...OPEN, needs: "excess", words: "has outputs whose sum only fits after an overflow" },
+  "no-fee": { ...OPEN, needs: "fees", words: "pays no fee" },
+  "overspend-in-first": {
+    ...OPEN,
+    needs: "fees",
+    words: "has two transfers, of which the first pays more than it spends",
+  },
+  "input-in-two-transfers": { ...OPEN, needs: "fees", words: "has two transfers with the same input" },
   "missing-proof": { needs: "excess", mustRefuse, words: "has no proof for its last operation" },
   // Release 0.2.0, the last without fees, panics on this flaw. That would leave all later flaws untested.
   "wrong-proof-type": { needs: "fees", words: "has a transfer with the kind of proof that messages have" },
@@ -70,7 +77,7 @@ const TABLE = {
   "too-many-signatures": { ...OF_SIGNATURES, words: "has one signature too many" },
   "former-keys": { ...OF_SIGNATURES, words: "is signed by a key which the channel no longer has" },
   "foreign-signature": { ...OF_SIGNATURES, words: "is signed by a key which the channel doesn't have" },
-  "index-twice": { ...OF_SIGNATURES, mustRefuse, words: "has the same signature twice" },
+  "index-twice": { ...OF_SIGNATURES, alsoNeeds: "signature-lists", mustRefuse, words: "has the same signature twice" },
   "index-beyond-keys": { ...OF_SIGNATURES, words: "has a signature whose index is beyond the channel's keys" },
   "unknown-channel": { needs: "channels", words: "deposits into a channel which doesn't exist" },
   "spend-deposit": { setUp: DEPOSITING, needs: "channels", words: "spends a note which is in a channel" },

@@ -31,6 +31,7 @@ export interface Size {
 export interface KindOfOperation {
   /** The chain feature that the operation needs. Null if every node accepts it, including the embedded node. */
   readonly needs: ChainFeature | null;
+  readonly alsoNeeds?: ChainFeature;
   readonly sizes: Readonly<Partial<Record<SizeName, Size>>>;
   /** Set if the operation fills whole blocks and so delays other traffic. It is sent only if a scenario asks for it. */
   readonly isBurst?: true;

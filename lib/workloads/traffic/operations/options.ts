@@ -31,12 +31,12 @@ export type OperationsOptions = v.InferOutput<typeof OperationsOptionsSchema>;
 
 /** Returns the names that a chain with these features can carry. */
 export function carried<Name extends string>(
-  table: Readonly<Record<Name, { readonly needs: ChainFeature | null }>>,
+  table: Readonly<Record<Name, { readonly needs: ChainFeature | null; readonly alsoNeeds?: ChainFeature }>>,
   features: readonly ChainFeature[],
 ): Name[] {
   return (Object.keys(table) as Name[]).filter((name) => {
-    const need: ChainFeature | null = table[name].needs;
-    return need === null || features.includes(need);
+    const { needs, alsoNeeds } = table[name];
+    return [needs, alsoNeeds].every((need) => !need || features.includes(need));
   });
 }
 

@@ -65,6 +65,7 @@ export const join: KindOfOperation = {
 /** Each payment spends the change of the one before, without waiting for a block. */
 export const chain: KindOfOperation = {
   needs: null,
+  alsoNeeds: "open-notes",
   sizes: { count: { least: 2, most: () => LONGEST_CHAIN } },
   words: ({ count }) => `send ${count} payments at once, each from the change of the last`,
   async run(action, { count }) {
@@ -81,6 +82,7 @@ export const chain: KindOfOperation = {
  */
 export const reversedChain: KindOfOperation = {
   needs: "any-order",
+  alsoNeeds: "open-notes",
   sizes: chain.sizes,
   words: ({ count }) => `make ${count} payments, each from the change of the last, and send the last one first`,
   async run(action, { count }) {
@@ -289,7 +291,8 @@ export async function declare(action: ActionRun, percent: number) {
 /** Sends more independent transactions at once than a block holds. */
 export const countBurst: KindOfOperation = {
   needs: null,
-  sizes: { count: { least: 1, most: ({ blockTxs }) => blockTxs >> 3 } },
+  sizes: { count: { least: 1, most: ({ blockTxs }) => Math.max(1, blockTxs >> 3) } },
+  alsoNeeds: "open-notes",
   isBurst: true,
   words: ({ count }) => `send ${counted(count, "payment")} more at once than a block holds`,
   async run(action, details) {

@@ -1,0 +1,106 @@
+/** Releases 0.4, which added a schedule of eras, a keystore, and settings for what used to be constants. */
+import type { Json } from "../../../../model/json.ts";
+import { merge } from "../../../merge.ts";
+import type { NetworkPlan } from "../../../real/network.ts";
+import { tagged, toYaml } from "../../../real/yaml.ts";
+import type { Dialect, KeyRing } from "../../dialect.ts";
+import { ECONOMY } from "../../economy.ts";
+import { blendSettingsOf, fraction, minStakeOf } from "../../files/deployment.ts";
+import { laterEras } from "../../files/eras.ts";
+import { genesisBlock } from "../../files/genesis.ts";
+import { firstReward } from "../../mining.ts";
+import { eraParameters, FORM, V0_3_3 } from "../v0.3/dialects.ts";
+
+/** Writes the keystore as `init-config` does. The node derives its identity, its wallet and its key ids from it. */
+function keyFiles({
+  peer,
+  blendSigning,
+  blend,
+  fees,
+  stake,
+  wallets,
+  others,
+}: KeyRing): ReturnType<Dialect["keyFiles"]> {
+  const titled = Object.entries({
+    NetworkSwarm: peer,
+    BlendSigning: blendSigning,
+    BlendZk: blend,
+    LeaderFunding: fees,
+    SdpFunding: fees,
+    PoWClaim: fees,
+    VaucherMaster: stake,
+    Stake: stake,
+    ...Object.fromEntries(wallets.map((key, index) => [`Wallet${index}`, key])),
+  });
+  const keystore = {
+    public_keys: Object.fromEntries(titled.map(([title, key]) => [title, key.public])),
+    secret_keys: Object.fromEntries(titled.map(([title, key]) => [title, tagged(key.type, key.secret)])),
+    WARNING: "These keys follow from a public seed",
+  };
+  const keys = Object.fromEntries(others.map((key) => [key.public, tagged(key.type, key.secret)]));
+  return {
+    // Steps claim mined rewards themselves, so the node must not claim them first.
+    config: { pow: { auto_claim: { targets: [] } }, ...(others.length > 0 && { kms: { backend: { keys } } }) },
+    files: [{ path: "keystore.yaml", content: toYaml(keystore) }],
+  };
+}
+
+/** Returns what the rules of release 0.3 and those of later releases have in common, in today's spelling. */
+function sharedParameters(plan: NetworkPlan): Json {
+  return merge(eraParameters(plan), {
+    blend: { core: { scheduler: { cover: { message_frequency_per_round: fraction(1) } } } },
+    cryptarchia: { sdp_config: { min_stake: { threshold: minStakeOf(plan) } } },
+    time: { slot_duration_in_seconds: plan.consensus.slotMs / 1_000 },
+  });
+}
+
+/** Returns the parameters of an era, with those for blocks, gas and rewards. */
+export function parametersWith(plan: NetworkPlan, economy: Json): Json {
+  return merge(merge(sharedParameters(plan), { cryptarchia: economy }), {
+    blend: {
+      core: { scheduler: { cover: { replication_factor: 0 } }, expected_deliveries_per_observation_window: 60 },
+    },
+    cryptarchia: { sdp_config: { service_params: [{ inactivity_period: blendSettingsOf(plan).inactivityEpochs }] } },
+  });
+}
+
+function legacyParameters(plan: NetworkPlan): Json {
+  const service_params = [{ inactivity_period: blendSettingsOf(plan).inactivityEpochs, epoch: 0 }];
+  return merge(sharedParameters(plan), {
+    cryptarchia: {
+      sdp_config: { service_params, min_stake: { timestamp: 0 } },
+      pow_config: { reward: firstReward(plan) },
+    },
+  });
+}
+
+const deployment =
+  (first: (plan: NetworkPlan) => Json): Dialect["deployment"] =>
+  (plan, _chain, genesis) => ({
+    eras: { 0: first(plan), ...laterEras(plan, "V2", parametersWith(plan, ECONOMY)) },
+    genesis_block: genesis.document,
+  });
+
+const { declarationId: _, ...OF_0_3 } = V0_3_3;
+
+const OWN_CHAIN: Dialect = {
+  ...OF_0_3,
+  abilities: ["fees", "uncles", "mining", "eras"],
+  namesVersion: true,
+  keyFiles,
+  genesis: (order) => genesisBlock({ ...FORM, hasFork: true }, order),
+  deployment: deployment((plan) => tagged("V2", parametersWith(plan, ECONOMY))),
+};
+
+export const V0_4: Dialect = {
+  ...OWN_CHAIN,
+  // The public testnet began with release 0.3, whose rules became the chain's first era.
+  continues: {
+    older: V0_3_3.genesis,
+    as: {
+      ...OWN_CHAIN,
+      genesis: V0_3_3.genesis,
+      deployment: deployment((plan) => tagged("V1", legacyParameters(plan))),
+    },
+  },
+};

@@ -1,0 +1,137 @@
+/** Decodes the transactions of private notes into the operations that the model of the ledger knows. */
+import * as v from "valibot";
+import { hexToBytes } from "../../../../core/bytes.ts";
+import { hex32Schema, u64Schema } from "../../../../model/chain/json.ts";
+import type { Hex32 } from "../../../../model/chain/types.ts";
+import { LEDGER_PARTS, type NewNote, type Operation, type SpentRoot } from "../../../../model/node/chain-ledger.ts";
+import type { LedgerEvent } from "../../../../model/node/node-services.ts";
+import { providerSchema } from "../../api/decode.ts";
+import { idOfDeclaration, knownIdsOf } from "../../declarations.ts";
+import { costOf, encodeMessage, messageId } from "./encoding.ts";
+import type { Notebook } from "./notebook.ts";
+
+const ids = v.array(hex32Schema);
+
+export const messageSchema = v.pipe(
+  v.object({
+    channel_id: hex32Schema,
+    inscription: v.string(),
+    parent: hex32Schema,
+    signer: hex32Schema,
+    mini_blocks: v.strictTuple([]),
+  }),
+  v.transform(({ channel_id: channel, inscription, parent, signer }) => ({
+    channel,
+    inscription: hexToBytes(inscription),
+    parent,
+    signer,
+  })),
+);
+export const transferSchema = v.object({
+  inputs: ids,
+  outputs: ids,
+  commitment_merkle_root: hex32Schema,
+  excess_value: u64Schema,
+});
+export const openingSchema = v.object({
+  value: u64Schema,
+  nonce: hex32Schema,
+  public_key: hex32Schema,
+  stake_public_key: hex32Schema,
+});
+const activitySchema = v.object({ declaration_id: hex32Schema, nonce: u64Schema });
+const stakeSchema = v.object({ inputs: ids, commitment_merkle_root: hex32Schema, amount: u64Schema });
+
+export function declaredIn(payload: unknown): Operation | undefined {
+  if (!v.is(providerSchema, payload)) return undefined;
+  return { type: "declare", declaration: idOfDeclaration(payload), aliases: knownIdsOf(payload) };
+}
+
+export interface RawOp {
+  readonly opcode: number;
+  readonly payload?: unknown;
+}
+
+/** Returns the gas and bytes of a transaction of messages and one transfer; null for any other. */
+export function costIn(ops: readonly RawOp[]): ReturnType<typeof costOf> | null {
+  const messages = ops.flatMap(({ opcode, payload }) => {
+    const read = opcode === 17 && v.safeParse(messageSchema, payload);
+    return read && read.success ? read.output.inscription.length : [];
+  });
+  const [transfer] = ops.flatMap(({ opcode, payload }) =>
+    opcode === 0 && v.is(transferSchema, payload) ? payload : [],
+  );
+  if (!transfer || messages.length + 1 !== ops.length) return null;
+  return costOf({ inputs: transfer.inputs.length, outputs: transfer.outputs.length, messages });
+}
+
+/** Returns the notes that the events of a transaction or a header reveal. */
+export function revealedIn(events: readonly LedgerEvent[], tx: string | null, book: Notebook): Operation[] {
+  return events.flatMap((event) =>
+    event.tx === tx && v.is(openingSchema, event.fields["note"])
+      ? { type: "mint", outputs: [book.open(event.fields["note"], "all")] }
+      : [],
+  );
+}
+
+export interface Reading {
+  readonly book: Notebook;
+  readonly messageDomain: string;
+  /** Finds a root in the chain of the block's parent. */
+  readonly findRoot: (root: Hex32) => SpentRoot;
+}
+
+/** Returns what an operation does, and the value that it says it leaves for the fee. */
+export function decodeOp({ opcode, payload }: RawOp, reading: Reading): { operations: Operation[]; excess?: number } {
+  const { book, messageDomain, findRoot } = reading;
+  // The model reports a nullifier that belongs to no note as the spend of an unknown note.
+  const spent = (nullifiers: readonly Hex32[]) => nullifiers.map((one) => book.spentBy(one)?.id ?? one);
+  if (opcode === 0 && v.is(transferSchema, payload)) {
+    const outputs = outputsOf(payload, book);
+    const root = findRoot(payload.commitment_merkle_root);
+    const transfer = { type: "transfer", inputs: spent(payload.inputs), outputs: outputs ?? [], root } as const;
+    const hidden = {
+      type: "unknown",
+      name: "a transfer whose outputs only another wallet can open",
+      touches: ["notes"],
+    } as const;
+    return { operations: outputs ? [transfer] : [hidden, transfer], excess: payload.excess_value };
+  }
+  const message = opcode === 17 && v.safeParse(messageSchema, payload);
+  if (message && message.success) {
+    const { channel, parent, signer } = message.output;
+    return {
+      operations: [
+        { type: "message", channel, parent, signer, id: messageId(messageDomain, encodeMessage(message.output)) },
+      ],
+    };
+  }
+  const declared = opcode === 32 && declaredIn(payload);
+  // A provider's stake leaves its wallet, like a deposit.
+  if (declared && v.is(stakeSchema, payload))
+    return { operations: [{ type: "deposit", inputs: spent(payload.inputs) }, declared] };
+  if (opcode === 34 && v.is(activitySchema, payload))
+    return { operations: [{ type: "activity", declaration: payload.declaration_id, nonce: payload.nonce }] };
+  // The note of a mined reward comes from the transaction's event.
+  if (opcode === 64) return { operations: [] };
+  return { operations: [{ type: "unknown", name: `opcode ${opcode}`, touches: LEDGER_PARTS }] };
+}
+
+/**
+ * Returns the notes that a transfer makes; null if they can't be told. A single unknown note is the change that a
+ * node's wallet has added, so it has the rest of the value, and the owner of the first input.
+ */
+function outputsOf(
+  { inputs, outputs, excess_value }: v.InferOutput<typeof transferSchema>,
+  book: Notebook,
+): NewNote[] | null {
+  const known = outputs.flatMap((id) => book.get(id) ?? []);
+  if (known.length === outputs.length) return known;
+  const spent = inputs.flatMap((nullifier) => book.spentBy(nullifier) ?? []);
+  const [payer] = spent;
+  if (!payer || spent.length < inputs.length || known.length < outputs.length - 1) return null;
+  const sum = (notes: readonly NewNote[]) => notes.reduce((total, { value }) => total + value, 0n);
+  const value = sum(spent) - sum(known) - BigInt(excess_value);
+  // If nothing is left for the change, the model finds that the transfer creates value.
+  return outputs.map((id) => book.get(id) ?? book.infer({ id, owner: payer.owner, value: value < 0n ? 0n : value }));
+}

@@ -1,0 +1,105 @@
+/**
+ * The secrets of a network's private notes. The chain shows only commitments and nullifiers, but the run has made all
+ * keys and chooses the nonce of each note that it creates.
+ */
+import { getOrMake } from "../../../../core/get-or-make.ts";
+import type { Hex32, NoteId, NotePublicKey } from "../../../../model/chain/types.ts";
+import type { NewNote } from "../../../../model/node/chain-ledger.ts";
+import { elementFromHex } from "../../../real/keys.ts";
+import type { NetworkPlan } from "../../../real/network.ts";
+import { nodeKeys, nullifierKey, underRule } from "../../keys.ts";
+import { walletKeys } from "../../transactions/wallets.ts";
+import { commitmentOf, nullifierOf, type Opening } from "./encoding.ts";
+
+/** The owner of a leader's reward if several nodes may have made the block. */
+export const NOBODY = "";
+
+export interface KeptNote extends NewNote {
+  /** Absent if a node has chosen the nonce, so that only that node can spend the note. */
+  readonly opening?: Opening;
+  /** Absent if the run lacks the owner's key. */
+  readonly nullifier?: Hex32;
+  /**
+   * The nodes whose wallets must have the note. A wallet finds only those notes in a block that it has made itself or
+   * was told of before.
+   */
+  readonly knownTo: Set<string> | "all";
+}
+
+export class Notebook {
+  readonly #secrets = new Map<NotePublicKey, Hex32>();
+  readonly #nullifierKeys = new Map<NotePublicKey, bigint>();
+  /** The only node that holds a key. Every node holds the keys of the wallets. */
+  readonly #holders = new Map<NotePublicKey, string>();
+  readonly #notes = new Map<NoteId, KeptNote>();
+  readonly #spenders = new Map<Hex32, KeptNote>();
+  readonly #forgetful = new Set<string>();
+
+  constructor(plan: NetworkPlan) {
+    for (const key of underRule(walletKeys(plan), "nullifier")) this.#secrets.set(key.public, key.secret);
+    for (const { name } of plan.topology.nodes) {
+      const { stake, fees, blend } = nodeKeys(plan.seed, name, "nullifier");
+      for (const key of [stake, fees, blend]) {
+        this.#secrets.set(key.public, key.secret);
+        this.#holders.set(key.public, name);
+      }
+    }
+  }
+
+  get(id: NoteId): KeptNote | undefined {
+    return this.#notes.get(id);
+  }
+
+  spentBy(nullifier: Hex32): KeptNote | undefined {
+    return this.#spenders.get(nullifier);
+  }
+
+  /** Returns true if a node's wallet has the secret of a key. */
+  holds(node: string, key: NotePublicKey): boolean {
+    return this.#secrets.has(key) && (this.#holders.get(key) ?? node) === node;
+  }
+
+  /** @param knownTo `all` for a note whose opening the chain itself shows */
+  open(opening: Opening, knownTo: KeptNote["knownTo"] = new Set()): KeptNote {
+    const note = { id: commitmentOf(opening), owner: opening.public_key, value: BigInt(opening.value) };
+    return this.#notes.get(note.id) ?? this.#add({ ...note, opening, knownTo });
+  }
+
+  /** Records a note whose nonce only the node that made it knows. */
+  infer(note: NewNote): KeptNote {
+    const maker = this.#holders.get(note.owner);
+    const knownTo = new Set(maker === undefined || this.#forgetful.has(maker) ? [] : [maker]);
+    const kept = this.#notes.get(note.id) ?? this.#add({ ...note, knownTo });
+    // Any node's key may spend a reward whose leader is unknown.
+    for (const key of note.owner === NOBODY ? this.#holders.keys() : []) {
+      this.#spenders.set(this.#nullifierOf(note.id, key) ?? note.id, { ...kept, owner: key });
+    }
+    return kept;
+  }
+
+  forget(node: string): void {
+    this.#forgetful.add(node);
+    for (const { knownTo } of this.#notes.values()) if (knownTo !== "all") knownTo.delete(node);
+  }
+
+  #add(note: Omit<KeptNote, "nullifier">): KeptNote {
+    const nullifier = this.#nullifierOf(note.id, note.owner);
+    const kept = { ...note, ...(nullifier && { nullifier }) };
+    this.#notes.set(note.id, kept);
+    if (nullifier) this.#spenders.set(nullifier, kept);
+    return kept;
+  }
+
+  #nullifierOf(id: NoteId, owner: NotePublicKey): Hex32 | undefined {
+    const secret = this.#secrets.get(owner);
+    return (
+      secret &&
+      nullifierOf(
+        id,
+        getOrMake(this.#nullifierKeys, owner, () => nullifierKey(elementFromHex(secret))),
+      )
+    );
+  }
+}
+
+export const isKnownTo = (node: string, { knownTo }: KeptNote) => knownTo === "all" || knownTo.has(node);
