@@ -45,7 +45,9 @@ function stillPending(visit: Visit, inclusion: Inclusion | undefined): Doubt[] {
   if (!visit.ledger.mempoolKnowsChain && mayHaveComeLate(visit, inclusion, hasRival)) return [];
   const fork = hasRival ? ", after a fork at that block" : "";
   const text = `still has transaction ${tx} in its mempool, although its chain includes it in ${blockText(block)}${fork}`;
-  const fields = { tx, said: "pending", after: hasRival ? "fork" : "plain-block" };
+  const accepted = visit.activity.accepted.get(tx);
+  const wasHeld = accepted?.node === visit.name && visit.timeline.isCalmSince(accepted.t);
+  const fields = { tx, said: "pending", after: hasRival ? "fork" : "plain-block", wasHeld };
   return [{ subject: tx, finding: findingOn(visit, "included-but-pending", text, block, fields) }];
 }
 

@@ -74,7 +74,7 @@ export function panicViolation(
   const more = `${values ? ` (${values})` : ""}${hasOtherMessages ? " (and other messages)" : ""}`;
   return {
     kind: "panic",
-    text: `${node} panicked${count === 1 ? "" : ` ${count} times,`}${when}${where}: ${message}${more}`,
+    text: `${node} panicked${count === 1 ? "" : ` ${count} times${when && ","}`}${when}${where}: ${message}${more}`,
     node,
     ...(at !== undefined && { atMs: at }),
     count,

@@ -10,6 +10,7 @@ import {
   type LoggedPanic,
   panicIn,
   plainLine,
+  repeatedPanics,
   shortened,
   timeOfLine,
   withFollowing,
@@ -148,6 +149,9 @@ class Errors {
   *#errorsIn(node: string, log: Iterable<string>): Generator<LoggedError> {
     const { cluster, recorded = [], wallAtStart } = this.#ctx;
     const allowed = recorded.flatMap((one) => (one.type === "node.ended" && one.node === node && one.panics) || []);
+    // The check `clean-stop` reports these panics.
+    const ofStops = recorded.flatMap((one) => (one.type === "node.stopped" && one.node === node && one.panic) || []);
+    const isRepeat = repeatedPanics();
     let isFirst = true;
     let dated = "";
     for (const [written, following] of withFollowing(log)) {
@@ -167,7 +171,8 @@ class Errors {
       if (FAILED_WRITE.test(line + (panic?.message ?? ""))) getOrMake(this.#failedWrites, node, () => []).push(t);
       const first = panic ? undefined : complaintIn(line);
       if (first?.isError) yield { line, first, node, t };
-      else if (panic && !takeFrom(allowed, { ...panic, ...(time !== null && { time }) }))
+      const logged = panic && { ...panic, ...(time !== null && { time }) };
+      if (logged && !isRepeat(logged) && !takeFrom(allowed, logged) && !takeFrom(ofStops, panic))
         this.#notePanic({ node, ...panic, ...(time !== null && { at: t }), count: 1 });
     }
   }

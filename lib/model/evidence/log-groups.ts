@@ -2,7 +2,7 @@
  * Matches a line's log level, and the module name that may follow it. Only the first match counts, because a message
  * can quote a level.
  */
-const LEVEL = /\b(TRACE|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL)\b\]?:?\s+(?:([\w:]+):\s+)?/;
+const LEVEL = /\b(TRACE|DEBUG|INFO|WARN(?:ING)?|ERROR|FATAL)\b\]?:?\s+(?:([\w:]+(?:::[\w:-]+)?):\s+)?/;
 const LEVEL_WITHIN = 60;
 /**
  * Matches the parts of a log message that vary: a list of bytes, or a word with a digit. The capturing group makes

@@ -57,6 +57,7 @@ const MOST_CHARACTERS = 300;
 /** Real nodes log a panic as an event with these fields. The payload is missing if the panic's value isn't a string. */
 const PAYLOAD = /\bpanic[_.]payload(?:=|": ?)"((?:[^"\\]|\\.)*)"/;
 const LOCATION = /\bpanic[_.]location(?:=|": ?)"([^"]*)"/;
+const PLAIN = /^(.*) at (\S+:\d+:\d+)$/;
 const EVENT = /A panic occurred\b:? ?/g;
 /** The limit on matches that are examined, because each match costs a scan of its whole line. */
 const MOST_MENTIONS = 20;
@@ -111,6 +112,9 @@ export function panicIn(written: string, following: readonly string[] = []): Pan
     const fields = isMessage ? line : rest;
     const location = LOCATION.exec(fields)?.[1];
     const payload = payloadIn(fields);
+    // Since release 0.3, a node also prints each panic as a plain line that ends with its place.
+    const [, plain, place] = (index === 0 && location === undefined && PLAIN.exec(rest)) || [];
+    if (plain !== undefined) return panicOf(place, plain);
     // Require the form of a real panic report, because other log lines can quote the words that announce a panic.
     if (isMessage || ((location ?? payload) !== undefined && !isQuoted(line, index)))
       return panicOf(location, payload ?? (location === undefined ? rest : ""));
@@ -190,10 +194,23 @@ export function finalPanics(log: Iterable<string>, afterLine = 0): { panics: Log
 
 /** Yields the panics of a log. */
 export function* panicsIn(log: Iterable<string>): Generator<LoggedPanic> {
+  const isRepeat = repeatedPanics();
   for (const [written, following] of withFollowing(log)) {
     const line = plainLine(written);
     const panic = panicIn(line, following);
     const time = panic && timeOfLine(asTextLine(line));
-    if (panic) yield { ...panic, ...(time !== null && { time }) };
+    const logged = panic && { ...panic, ...(time !== null && { time }) };
+    if (logged && !isRepeat(logged)) yield logged;
   }
+}
+
+/** Returns a test for the second report of one panic: a node prints it with a time and without, in either order. */
+export function repeatedPanics(): (panic: LoggedPanic) => boolean {
+  let last: LoggedPanic | undefined;
+  return (panic) => {
+    const isSame = last?.location === panic.location && last?.message === panic.message;
+    const isRepeat = isSame && (last?.time === undefined) !== (panic.time === undefined);
+    last = isRepeat ? undefined : panic;
+    return isRepeat;
+  };
 }

@@ -181,6 +181,25 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     fixedIn: AFTER_OCTOBER_2026,
   },
   {
+    // The mempool remembers an included transaction only if it held it when the block came.
+    id: "late-transaction-pending",
+    title: "a transaction that reaches a node after its block stays in the mempool, until the node makes a block",
+    expectation: "ledger",
+    kind: "included-but-pending",
+    where: { after: "fork", wasHeld: false },
+    confirmedIn: ["0.4.4"],
+  },
+  {
+    // The node's framework owns a runtime of its own, and `wait_finished` drops it inside the runtime of `main`.
+    id: "panic-at-every-stop",
+    title: "every stop ends in a panic, after the node's services have ended",
+    expectation: "clean-stop",
+    kind: "panic-at-stop",
+    // This message comes from Tokio, so a rewording of the node's own messages can't change it.
+    where: { message: { pattern: "^Cannot drop a runtime in a context where blocking is not allowed" } },
+    confirmedIn: ["0.4.4"],
+  },
+  {
     id: "zero-transfer",
     title: "a transfer of 0 makes the node panic and exit",
     expectation: "odd-requests",

@@ -51,6 +51,12 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
     pattern:
       /^failed to send chainsync event: SendError\(Provide|^Sending response failed: .*Failed to receive (?:tip|blocks stream) from channel|^Error while starting download: .*Node is not in online mode/,
   },
+  // The node's framework aborts its services at every stop, and then reports that as an error.
+  {
+    name: "stop",
+    pattern:
+      /^Error while awaiting ServiceRunner's JoinHandle: task \d+ was cancelled|^Error sending Shutdown finished signal/,
+  },
   { name: "failed dial", pattern: /^Failed to connect to peer\b/ },
   { name: "address not added", pattern: /^Failed to add address \S+ to peer\b/ },
   {

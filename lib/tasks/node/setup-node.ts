@@ -12,17 +12,16 @@ const PROGRAM = "logos-blockchain-node";
 /** The platforms for which the node is released. */
 const PLATFORMS = ["linux-x86_64", "linux-aarch64", "macos-aarch64"];
 /** The releases that nomos-run has been tested with. The others are known only from their sources, or not at all. */
-const TESTED = ["0.2.0", "0.2.1", "0.2.2"];
+const TESTED = ["0.2.0", "0.2.1", "0.2.2", "0.3.7", "0.4.4"];
 
 /** Installs the binary that real nodes run. */
 export const setupNode = task("setup-node", {
   description: "Download logos-blockchain-node, the binary that real nodes run",
   options: {
     version: {
-      summary: `release of the node; only ${TESTED.join(", ")} are tested, the default is untested`,
-      // The newest release whose archive is known to exist.
-      default: "0.3.4",
-      check: matching(/^\d+\.\d+\.\d+(-[\w.]+)?$/, "is not a version such as 0.3.4"),
+      summary: `release of the node; only ${TESTED.join(", ")}  are tested`,
+      default: "0.4.4",
+      check: matching(/^\d+\.\d+\.\d+(-[\w.]+)?$/, "is not a version such as 0.4.4"),
     },
     dir: { summary: "folder to create", default: `~/.${PROGRAM}` },
     platform: {

@@ -1,9 +1,12 @@
 /** What nomos-run assumes about a node's log, its signals and its state. */
 
 import { complaintIn } from "../../../model/evidence/log-groups.ts";
+import { finalPanics, type Panic } from "../../../model/logs/log-text.ts";
 import type { ChainLine } from "../../../model/node/chain-rules.ts";
+import { recognises } from "../../../model/node/known-fault.ts";
 import { evictedIn, proposalIn } from "../../real/proposals.ts";
 import { isAbleTo } from "../dialect.ts";
+import { LOGOS_KNOWN_FAULTS } from "../known-faults.ts";
 import { LOG_LINES } from "../log-lines.ts";
 import { logosProtocol } from "../protocol.ts";
 import { keepsRunning } from "./alive.ts";
@@ -86,6 +89,11 @@ export const OF_PROCESS: readonly Assumption[] = [
       );
     }
     if (exit && exit.code !== 0 && exit.code !== 1) throw differs(`it exits with code ${exit.code}, not 0 or 1`);
+    const { panics } = finalPanics(await follower.log());
+    const isKnown = ({ message }: Panic) =>
+      LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, { kind: "panic-at-stop", text: "", fields: { message } }));
+    const panic = panics.find((one) => !isKnown(one));
+    if (panic) throw differs(`it panics while it stops: ${panic.message}`);
   }),
   restart,
   disturbing("a node without a state fetches the chain", "wipe, join", [restart, follows], async (bench) => {

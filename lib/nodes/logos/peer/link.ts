@@ -157,10 +157,17 @@ export class Libp2pLink implements PeerLink {
     await reader.line();
     await stream.write(wire.line(MULTISTREAM));
     let protocol = await reader.line();
-    for (; protocol !== GOSSIP && protocol !== this.#downloads; protocol = await reader.line()) {
+    const { publicKey } = this.#connection;
+    const spoken = [GOSSIP, this.#downloads, ...(publicKey ? [IDENTIFY] : [])];
+    for (; !spoken.includes(protocol); protocol = await reader.line()) {
       await stream.write(wire.line("na"));
     }
     await stream.write(wire.line(protocol));
+    // Since release 0.3, a node downloads only from peers that have announced the protocol for it.
+    if (publicKey && protocol === IDENTIFY) {
+      await stream.write(wire.identification(publicKey, spoken));
+      return await stream.finishWrite();
+    }
     while (protocol === GOSSIP) for (const topic of wire.topicsIn(await reader.delimited())) this.#topics.add(topic);
     const want = this.#messages.wantedIn(await reader.packed());
     if (want !== null) return await this.#answers.give(want, (answer) => this.#send(stream, answer));

@@ -20,6 +20,8 @@ export interface QuicStream {
 }
 
 export interface QuicConnection {
+  /** The key of this end, in libp2p's encoding. Absent if the link doesn't identify itself. */
+  readonly publicKey?: Uint8Array;
   inboundStream(): Promise<QuicStream>;
   outboundStream(): Promise<QuicStream>;
   abort(): void;
@@ -56,12 +58,12 @@ export function loadAddon(folder: string): Addon {
   return loaded;
 }
 
-/** The start of an Ed25519 key pair in libp2p's encoding. */
+/** The starts of an Ed25519 key pair and of a public key in libp2p's encoding. */
+const PUBLIC_KEY = Uint8Array.of(8, 1, 18, 32);
 const KEY_PAIR = Uint8Array.of(8, 1, 18, 64);
 
 /** Returns the settings of an endpoint with a new identity, so that a node sees each link as a different peer. */
-export function newIdentity({ QuinnConfig }: Addon): object {
-  const secret = randomBytes(32);
+export function newIdentity({ QuinnConfig }: Addon, secret = randomBytes(32)): object {
   return new QuinnConfig({
     privateKeyProto: Buffer.concat([KEY_PAIR, secret, hexToBytes(publicKeyOf(secret))]),
     handshakeTimeout: 15_000,
@@ -79,9 +81,11 @@ export function newIdentity({ QuinnConfig }: Addon): object {
 export function dialler(folder: string): (to: Pick<PeerContact, "host" | "port">) => Promise<QuicConnection> {
   const addon = loadAddon(folder);
   return async ({ host, port }) => {
-    const client = new addon.Client(newIdentity(addon), 0);
+    const secret = randomBytes(32);
+    const client = new addon.Client(newIdentity(addon, secret), 0);
     const connection = await client.outboundConnection(host, port);
     return {
+      publicKey: Buffer.concat([PUBLIC_KEY, hexToBytes(publicKeyOf(secret))]),
       inboundStream: () => connection.inboundStream(),
       outboundStream: () => connection.outboundStream(),
       abort() {

@@ -66,7 +66,7 @@ const utf8 = (text: string) => new TextEncoder().encode(text);
 export const line = (text: string) => delimited(utf8(`${text}\n`));
 
 /** The protobuf field numbers in gossipsub's messages, and in the message with which a node identifies itself. */
-const FIELD = { subscription: 1, subscribedTopic: 2, publish: 2, data: 2, topic: 4, protocols: 3 } as const;
+const FIELD = { subscription: 1, subscribedTopic: 2, publish: 2, data: 2, topic: 4, key: 1, protocols: 3 } as const;
 const BYTES = 2;
 
 function field(number: number, bytes: Uint8Array): Uint8Array {
@@ -97,6 +97,12 @@ export function topicsIn(message: Uint8Array): string[] {
   return fieldsOf(message, FIELD.subscription)
     .flatMap((subscription) => fieldsOf(subscription, FIELD.subscribedTopic))
     .map((topic) => new TextDecoder().decode(topic));
+}
+
+export function identification(publicKey: Uint8Array, protocols: readonly string[]): Uint8Array {
+  return delimited(
+    concatBytes(field(FIELD.key, publicKey), ...protocols.map((name) => field(FIELD.protocols, utf8(name)))),
+  );
 }
 
 /** Returns the protocols that a node lists when it identifies itself. */
