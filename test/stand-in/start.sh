@@ -19,7 +19,11 @@ start() {
   if [ "${entry##*/.cache/stand-in/}" = main.mjs ] && [ -z "${LD_PRELOAD:-}" ]; then
     case "$*" in
       --version) answer_once "" "$@" ;;
-      "user.yaml --deployment deployment.yaml --check-config") answer_once "user.yaml deployment.yaml" "$@" ;;
+      "user.yaml --deployment deployment.yaml --check-config")
+        keystore=
+        [ ! -f keystore.yaml ] || keystore=keystore.yaml
+        answer_once "user.yaml deployment.yaml $keystore" "$@"
+        ;;
     esac
   fi
   exec "${NODE_BINARY:-node}" --disable-warning=ExperimentalWarning "$entry" "$@"

@@ -1,5 +1,5 @@
 import { skipsRule } from "../command/formats.ts";
-import { isSince, noteField } from "../command/version.ts";
+import { hasForks, isSince, noteField } from "../command/version.ts";
 import { hash, ZERO } from "../crypto/bytes.ts";
 import { flawOf } from "./admission.ts";
 import { type Channel, configured, newChannel, turnAt } from "./channel.ts";
@@ -210,7 +210,7 @@ export class Draft {
     rule(before.withdraw_at === null, "DeclarationWithdrawn");
     rule(nonce > before.nonce, "InvalidNonce");
     const { zk_id, [noteField()]: note = "" } = before.declared;
-    if (isSince("0.4.0")) need(Math.floor(nonce / 2 ** 32) === before.created, "InvalidNonce");
+    if (hasForks()) need(Math.floor(nonce / 2 ** 32) === before.created, "InvalidNonce");
     else rule(payload[noteField()] === note, "InvalidLockedNote");
     rule(isSignedByOwners(this.id, proof, [this.note(note).pk, zk_id]), "InvalidZkSignature");
     this.providers.set(id, { ...before, nonce, withdraw_at: this.epoch + DELAY_EPOCHS });

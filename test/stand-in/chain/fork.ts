@@ -1,10 +1,11 @@
-import { hasForks } from "../command/version.ts";
+import { firstEra, hasForks } from "../command/version.ts";
 import { hash, text, ZERO } from "../crypto/bytes.ts";
 
 /** The digest of this node's chain. The real one covers the genesis and the binary form of all parameters. */
 export const fork = { digest: ZERO };
 
-export function enterFork(deployment: object): void {
+export function enterFork(deployment: { isLegacy: boolean }): void {
+  firstEra.isLegacy = deployment.isLegacy;
   fork.digest = hash(text(JSON.stringify(deployment)));
 }
 

@@ -98,21 +98,20 @@ export function bodyRoot(transactions: { hash: string }[], uncles: Buffer[] = []
 
 export function declarationId({ payload: { provider_id, zk_id, locators } }: Declaration): string {
   if (isChanged("declaration-id")) return hash(text("OTHER"), fromHex(provider_id + zk_id));
-  if (isSince("0.4.0")) return hash(u8(0), fromHex(zk_id));
-  // The derivation of this id in 0.3.1 to 0.3.6 is unknown. Use a different id there, so that no client relies on it.
-  const service = text(isSince("0.3.1") ? "unknown" : "BN");
+  if (hasForks()) return hash(u8(0), fromHex(zk_id));
+  const service = text("BN");
   if (isSince(RECORDED)) return hash(service, fromHex(provider_id + zk_id), locatorBytes(locators));
   // The 0.2 releases hash the key's in-memory representation, which is in Montgomery form.
   const stored = toLittleEndianHex((fromLittleEndian(fromHex(zk_id)) << 256n) % FIELD);
   return hash(service, fromHex(provider_id + stored), ...locators.map(multiaddrBytes));
 }
 
-/** Up to release 0.3.0, headers have a version field, which is part of their id. */
+/** Before release 0.3.0, headers have a version field, which is part of their id. */
 export function headerId(header: Omit<Header, "id">): string {
   const { voucher_cm, entropy_contribution, proof, leader_key } = header.proof_of_leadership;
   return hash(
     text(isChanged("block-id") ? "OTHER" : "BLOCK_ID_V1"),
-    isSince("0.3.1") ? Buffer.alloc(0) : u8(1),
+    isSince("0.3.0") ? Buffer.alloc(0) : u8(1),
     fromHex(header.parent_block),
     u64(header.slot),
     fromHex(header.body_root + voucher_cm + entropy_contribution + proof + leader_key),

@@ -1,4 +1,4 @@
-import { isSince, noteField } from "../command/version.ts";
+import { hasForks, noteField } from "../command/version.ts";
 import type { Declaration } from "./types.ts";
 
 export interface Provider {
@@ -12,7 +12,7 @@ export interface Provider {
 export const DELAY_EPOCHS = 2;
 
 export function newProvider({ payload }: Declaration, epoch: number): Provider {
-  return { declared: payload, created: epoch, nonce: isSince("0.4.0") ? epoch * 2 ** 32 : 0, withdraw_at: null };
+  return { declared: payload, created: epoch, nonce: hasForks() ? epoch * 2 ** 32 : 0, withdraw_at: null };
 }
 
 export const isStanding = ({ withdraw_at }: Provider, epoch: number): boolean =>

@@ -1,6 +1,6 @@
 import { isChanged } from "../command/formats.ts";
 import type { Deployment } from "../config/deployment.ts";
-import { genesisTime } from "../config/deployment.ts";
+import { epochSlotsOf, genesisTime } from "../config/deployment.ts";
 
 /** How far off the genesis time was, in ms, when release 0.2.2 misread letters of the chain's name as the time. */
 const MISREAD_MS = 835_550_149_000;
@@ -23,8 +23,7 @@ export class Rules {
     this.chance = numerator / denominator;
     this.slotMs = time.slot_duration;
     this.startMs = genesisTime(cryptarchia.genesis_block) - (isChanged("genesis-time") ? MISREAD_MS : 0);
-    const phases = Object.values(cryptarchia.epoch_config).reduce((sum, phase) => sum + phase, 0);
-    this.epochSlots = phases * Math.floor((this.finalDepth * denominator) / numerator);
+    this.epochSlots = epochSlotsOf(cryptarchia);
     this.faucet = cryptarchia.faucet_pk;
   }
 

@@ -6,7 +6,7 @@ import { FIELD } from "../crypto/poseidon2.ts";
 import { any, DecodeError, type Decoder, describe, or, parsed, struct, wrongType } from "./decode.ts";
 
 /** Seconds and nanoseconds as two integers joined by a dot, so "1.5" is one second plus five nanoseconds. */
-export const nanoseconds: Decoder<bigint> = (value, place) => {
+const nanoseconds: Decoder<bigint> = (value, place) => {
   if (typeof value !== "string") return wrongType(value, "a `Duration`", place);
   const parts = /^(\d+)\.(\d+)$/.exec(value);
   if (!parts) throw new DecodeError(`invalid value: ${describe(value)}, expected a decimal point`, place.path);
@@ -16,18 +16,25 @@ export const nanoseconds: Decoder<bigint> = (value, place) => {
 const UNITS: Record<string, bigint> = { ns: 1n, us: 1_000n, ms: 1_000_000n, s: 1_000_000_000n, m: 60_000_000_000n };
 
 /** A number with its unit, such as "1s". */
-export const nanosecondsWithUnit: Decoder<bigint> = (value, place) => {
+const nanosecondsWithUnit: Decoder<bigint> = (value, place) => {
+  if (typeof value === "string" && /^[\d.]+$/.test(value)) {
+    throw new DecodeError("time unit needed, for example 1sec or 1ms", place.path);
+  }
   const [, count, unit = ""] = (typeof value === "string" && /^(\d+)([a-z]+)$/.exec(value)) || [];
   const length = UNITS[unit];
   if (count !== undefined && length !== undefined) return BigInt(count) * length;
   throw new DecodeError(`invalid value: ${describe(value)}, expected a duration`, place.path);
 };
 
-/** A duration in the user configuration. Later releases still accept the older format there. */
-export const milliseconds: Decoder<number> = (value, place) => {
-  const hasUnit = isSince("0.3.3") && typeof value === "string" && !value.includes(".");
-  return Number((hasUnit ? nanosecondsWithUnit : nanoseconds)(value, place)) / 1e6;
-};
+/** A duration as the release spells it. */
+export const duration: Decoder<bigint> = (value, place) =>
+  (isSince("0.3.3") ? nanosecondsWithUnit : nanoseconds)(value, place);
+
+const milliseconds: Decoder<number> = (value, place) => Number(duration(value, place)) / 1e6;
+
+/** An optional duration in the user configuration, which is decoded to milliseconds. */
+export const orSeconds = (seconds: number) =>
+  or((value, place) => (value === undefined ? 1_000 * seconds : milliseconds(value, place)), undefined);
 
 export const multiaddr = parsed((text) => {
   if (!parseMultiaddr(text)) throw new Error("invalid multiaddr");

@@ -1,10 +1,11 @@
 import { bodyRoot, headerId } from "../chain/hashes.ts";
 import type { Block, Header } from "../chain/types.ts";
-import { hasForks, isSince, RECORDED } from "../command/version.ts";
+import { firstEra, hasForks, isSince, RECORDED } from "../command/version.ts";
 import { fromLittleEndian } from "../crypto/keys.ts";
-import { hex, nanoseconds, nanosecondsWithUnit } from "./common.ts";
+import { duration, hex } from "./common.ts";
 import {
   any,
+  choice,
   type Decoded,
   DecodeError,
   type Decoder,
@@ -42,7 +43,7 @@ const minimumNetworkSize: Decoder<number> = (value, place) => {
 };
 
 const slotDuration: Decoder<number> = (value, place) => {
-  const length = (isSince("0.3.3") ? nanosecondsWithUnit : nanoseconds)(value, place);
+  const length = duration(value, place);
   if (length >= 1_000_000_000n) return Number(length) / 1e6;
   const [size, unit] = length >= 1_000_000n ? [1e6, "ms"] : length >= 1_000n ? [1e3, "µs"] : [1, "ns"];
   throw new DecodeError(`Minimal duration is 1s but got ${Number(length) / Number(size)}${unit}`, place.path);
@@ -153,7 +154,6 @@ const coreFields = {
   core_handshake_deadline_in_rounds: nonzero64,
   activity_threshold_sensitivity: u64,
 };
-const newCore = struct(coreFields);
 const withRewards = { uncle_reference_window_in_block: nonzero32, pow_config: struct({ blend: blendWork, reward }) };
 
 const oldBlend = struct({
@@ -172,16 +172,13 @@ const oldBlend = struct({
 });
 const withUncles = { uncle_reference_window_in_block: u64, pow_config: struct({ blend: blendWork }) };
 
-/** The deployment file of releases up to 0.3.0. */
+/** The deployment file of the builds before 0.3.0. */
 const flat = (value: unknown, place: Place) => {
-  const hasRewards = isSince("0.3.0");
   const hasUncles = isSince(RECORDED);
-  const newBlend = struct({ common: struct({ ...newCommon, protocol_name: protocol }), core: newCore });
   const newGenesis = genesisWith(struct({ version: string, body_root: hex(), ...header }));
-  const added: object = hasRewards ? withRewards : hasUncles ? withUncles : {};
-  const blend: Decoder<{ common: { minimum_network_size: number } }> = hasRewards ? newBlend : oldBlend;
-  return struct({
-    blend,
+  const added: object = hasUncles ? withUncles : {};
+  const file = struct({
+    blend: oldBlend,
     network: struct({
       kademlia_protocol_name: protocol,
       identify_protocol_name: protocol,
@@ -194,12 +191,13 @@ const flat = (value: unknown, place: Place) => {
       genesis_block: hasUncles ? newGenesis : genesisWithoutUncles,
     }),
     time,
-    mempool: struct({ pubsub_topic: string, ...(hasRewards && { tx_ttl: or(optional(nanoseconds), null) }) }),
+    mempool: struct({ pubsub_topic: string }),
   })(value, place);
+  return { ...file, eras: [], isLegacy: false };
 };
 
 const firstRules = struct({
-  blend: struct({ common: struct(newCommon), core: newCore }),
+  blend: struct({ common: struct(newCommon), core: struct(coreFields) }),
   cryptarchia: struct({ ...consensus, ...withRewards }),
   time,
 });
@@ -207,6 +205,29 @@ const firstRules = struct({
 const ratio = struct({ numerator: u64, denominator: nonzero64 }, "NonNegativeRatio");
 const numbers = (names: string) => Object.fromEntries(names.split(/\s+/).map((name) => [name, u64]));
 const { faucet_pk: _, ...withoutFaucet } = consensus;
+
+const delayer = struct({ maximum_release_delay_in_rounds: u64 });
+const wholeSeconds = struct({ slot_duration_in_seconds: nonzero64 });
+
+/** The rules of 0.3, as 0.4 spells them. */
+const legacyRules = struct({
+  blend: struct({
+    common: struct(newCommon),
+    core: struct({
+      ...coreFields,
+      scheduler: struct({ cover: struct({ message_frequency_per_round: ratio }), delayer }),
+    }),
+  }),
+  cryptarchia: struct({
+    ...consensus,
+    ...withRewards,
+    sdp_config: struct({ service_params: list(service), min_stake: struct({ threshold: u64, timestamp: u64 }) }),
+  }),
+  time: wholeSeconds,
+});
+
+/** The limits that were constants before 0.4. */
+const FIXED_LIMITS = { max_transactions: 1_024, max_transactions_size: 2 ** 21 };
 
 /** The parameters of an era since 0.4. */
 const secondRules = struct({
@@ -218,13 +239,15 @@ const secondRules = struct({
       expected_deliveries_per_observation_window: nonzero64,
       scheduler: struct({
         cover: struct({ message_frequency_per_round: ratio, replication_factor: u64 }),
-        delayer: struct({ maximum_release_delay_in_rounds: u64 }),
+        delayer,
       }),
     }),
   }),
   cryptarchia: struct({
     ...withoutFaucet,
-    ...numbers("max_uncles max_transactions max_transactions_size"),
+    max_uncles: u64,
+    max_transactions: u64,
+    max_transactions_size: u64,
     uncle_reference_window_in_block: nonzero32,
     pow_config: struct({ blend: blendWork, reward: struct(rewardRates) }),
     sdp_config: struct({
@@ -243,7 +266,7 @@ const secondRules = struct({
         sdp_withdraw sdp_active leader_claim claim_pow_reward`),
     ),
   }),
-  time: struct({ slot_duration_in_seconds: nonzero64 }),
+  time: wholeSeconds,
 });
 
 /** Checks the limits of an era since 0.4, and converts it to the older layout. */
@@ -258,39 +281,62 @@ function checkedRules(value: unknown, place: Place) {
   return { blend, cryptarchia: { ...cryptarchia, faucet_pk: null }, time: { slot_duration } };
 }
 
-/** Decodes an era. In releases with fork digests, an era has a tag that names its rules. */
+/** Decodes an era. Since 0.4, it has a tag that names its rules. */
 function era(value: unknown, place: Place) {
-  if (!hasForks()) return firstRules(value, place);
+  if (!isSince("0.4.0")) {
+    const rules = firstRules(value, place);
+    return { ...rules, cryptarchia: { ...rules.cryptarchia, ...FIXED_LIMITS } };
+  }
   if (!(value instanceof Tagged)) return wrongType(value, "a Value::Tagged enum", place);
-  if (value.tag !== "V2") throw new DecodeError(`unknown variant \`${value.tag}\`, expected \`V2\``, place.path);
-  return checkedRules(value.value, place);
+  if (choice("V1", "V2")(value.tag, place) === "V2") return checkedRules(value.value, place);
+  const { blend, cryptarchia, time } = legacyRules(value.value, place);
+  const slot_duration = 1_000 * time.slot_duration_in_seconds;
+  return { blend, cryptarchia: { ...cryptarchia, ...FIXED_LIMITS }, time: { slot_duration } };
 }
 
-/** Decodes the map of eras, keyed by their first epoch. So far, releases support only one era. */
-const onlyEra: Decoder<Decoded<typeof era>> = (value, place) => {
-  const eras = record(era, u32)(value, place);
-  const [first, ...others] = Object.entries(eras);
+/** Decodes the map of eras, keyed by their first epoch. */
+function schedule(value: unknown, place: Place) {
+  const eras = Object.entries(record(era, u32)(value, place)).map(([epoch, rules]) => ({
+    epoch: Number(epoch),
+    ...rules,
+  }));
+  const [first, ...others] = eras;
   if (!first) throw new DecodeError("the era schedule must contain at least one era");
-  const [epoch, parameters] = first;
-  if (epoch !== "0") throw new DecodeError(`the first era must start at epoch 0, not at epoch ${epoch}`);
-  if (!others.length) return parameters;
-  throw new DecodeError(`schedules of more than one era are not supported yet, got ${others.length + 1} eras`);
-};
-const inEras = struct({ eras: onlyEra, genesis_block: genesisWith(struct({ body_root: hex(), ...header })) });
+  if (first.epoch !== 0) throw new DecodeError(`the first era must start at epoch 0, not at epoch ${first.epoch}`);
+  if (isSince("0.4.0") || !others.length) return { first, eras };
+  throw new DecodeError(`schedules of more than one era are not supported yet, got ${eras.length} eras`);
+}
+const inEras = struct({ eras: schedule, genesis_block: genesisWith(struct({ body_root: hex(), ...header })) });
 
-/** Decodes the deployment file of releases since 0.3.1, and converts it to the older layout. */
-const sinceEras = (value: unknown, place: Place) => {
-  const { eras, genesis_block } = inEras(value, place);
-  if (isSince("0.4.0")) checkParameters(genesis_block);
-  return { ...eras, cryptarchia: { ...eras.cryptarchia, genesis_block } };
-};
+/** Decodes the deployment file of releases since 0.3.0, and converts its first era to the older layout. */
+function sinceEras(value: unknown, place: Place) {
+  const opening = Object(Object(value).eras)[0];
+  const isLegacy = opening instanceof Tagged && opening.tag === "V1";
+  // The genesis is read and hashed under the rules of its era.
+  firstEra.isLegacy = isLegacy;
+  try {
+    const { eras, genesis_block } = inEras(value, place);
+    if (hasForks()) checkParameters(genesis_block);
+    return { ...eras.first, cryptarchia: { ...eras.first.cryptarchia, genesis_block }, eras: eras.eras, isLegacy };
+  } finally {
+    firstEra.isLegacy = false;
+  }
+}
 
 export type Deployment = Decoded<typeof flat> | Decoded<typeof sinceEras>;
 
 export function decodeDeployment(value: unknown): Deployment {
-  const deployment = isSince("0.3.1") ? decodeFile(sinceEras, value) : decodeFile(flat, value);
+  const deployment = isSince("0.3.0") ? decodeFile(sinceEras, value) : decodeFile(flat, value);
   genesisTime(deployment.cryptarchia.genesis_block);
   return deployment;
+}
+
+export function epochSlotsOf(
+  rules: Pick<Deployment["cryptarchia"], "epoch_config" | "security_param" | "slot_activation_coeff">,
+): number {
+  const { numerator, denominator } = rules.slot_activation_coeff;
+  const phases = Object.values(rules.epoch_config).reduce((sum, phase) => sum + phase, 0);
+  return phases * Math.floor((rules.security_param * denominator) / numerator);
 }
 
 /** Checks the genesis parameters. Since 0.4, the name, time and nonce are followed by a reward pool and a key list. */
@@ -302,10 +348,18 @@ function checkParameters({ transactions: [first] }: Block): void {
   throw new DecodeError("invalid genesis parameters");
 }
 
+const parametersOf = (block: Block) =>
+  Buffer.from(block.transactions[0]?.ops.find((op) => op.opcode === 17)?.payload.inscription ?? "", "hex");
+
+/** Reads the chain's name, in the form that it has since 0.2.1. */
+export function chainName(block: Block): string {
+  const bytes = parametersOf(block);
+  return bytes.subarray(1, 1 + (bytes[0] ?? 0)).toString();
+}
+
 /** Reads the genesis time from the chain parameters in the first inscription. */
 export function genesisTime(block: Block): number {
-  const inscription = block.transactions[0]?.ops.find((op) => op.opcode === 17);
-  const bytes = Buffer.from(inscription?.payload.inscription ?? "", "hex");
+  const bytes = parametersOf(block);
   const [lengthBytes, timeBytes] = isSince("0.2.1") ? [1, 4] : [8, 8];
   const numberAt = (at: number, size: number) => Number(fromLittleEndian(bytes.subarray(at, at + size)));
   const start = lengthBytes + numberAt(0, lengthBytes);

@@ -1,6 +1,6 @@
 import { transactionHash } from "../chain/hashes.ts";
 import type { Operation, Proof, Transaction } from "../chain/types.ts";
-import { hasForks, isSince, noteField, thresholdField } from "../command/version.ts";
+import { hasForks, isSince, mapsSignatures, noteField, thresholdField } from "../command/version.ts";
 import { fieldElement, hex, multiaddr } from "./common.ts";
 import {
   choice,
@@ -9,6 +9,7 @@ import {
   inside,
   list,
   parsed,
+  record,
   string,
   struct,
   Tagged,
@@ -68,7 +69,7 @@ const PAYLOADS: Record<number, () => Decoder<unknown> | null> = {
   19: () => (isSince("0.2.1") ? struct({ channel_id, inputs }) : struct({ channel_id, outputs, withdraw_nonce: u32 })),
   20: () => (isSince("0.2.1") ? struct({ channel_id, inputs, outputs }) : null),
   32: () => struct({ ...provider, [noteField()]: fieldElement }),
-  33: () => struct({ declaration_id: hex(), nonce: u64, ...(!isSince("0.4.0") && { [noteField()]: fieldElement }) }),
+  33: () => struct({ declaration_id: hex(), nonce: u64, ...(!hasForks() && { [noteField()]: fieldElement }) }),
 };
 
 const namedOperation: Decoder<Operation> = (value, place) => {
@@ -90,7 +91,12 @@ const operation: Decoder<Operation> = (value, place) => {
 export const operations = bounded(operation, 255);
 
 const zkSignature = struct({ pi_a: hex(), pi_b: hex(128), pi_c: hex() });
+const mappedSignatures: Decoder<unknown> = (value, place) => {
+  const byIndex = Object.entries(struct({ signatures: record(hex(128)) })(value, place).signatures);
+  return { signatures: byIndex.map(([index, signature]) => ({ signature, channel_key_index: Number(index) })) };
+};
 const channelSignatures: Decoder<unknown> = (value, place) => {
+  if (mapsSignatures()) return mappedSignatures(value, place);
   const read = struct({ signatures: list(struct({ signature: hex(128), channel_key_index: u16 })) })(value, place);
   const indices = read.signatures.map((one) => one.channel_key_index);
   if (indices.every((index, at) => index > (indices[at - 1] ?? -1))) return read;

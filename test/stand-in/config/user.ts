@@ -1,6 +1,6 @@
 import { isIPv4, isIPv6 } from "node:net";
 import { isSince } from "../command/version.ts";
-import { fieldElement, hex, ignored, milliseconds, multiaddr } from "./common.ts";
+import { fieldElement, hex, ignored, multiaddr, orSeconds } from "./common.ts";
 import {
   any,
   boolean,
@@ -34,7 +34,7 @@ export interface SecretKey {
   secret: string;
 }
 
-const secretKey: Decoder<SecretKey> = (value, place) => {
+export const secretKey: Decoder<SecretKey> = (value, place) => {
   if (!(value instanceof Tagged)) return wrongType(value, "a Value::Tagged enum", place);
   const kind = choice("Ed25519", "Zk")(value.tag, place) as SecretKey["kind"];
   return { kind, secret: (kind === "Zk" ? fieldElement : ed25519Secret)(value.value, place) };
@@ -83,8 +83,12 @@ const GOSSIPSUB = `history_length history_gossip mesh_n mesh_n_low mesh_n_high r
   validate_messages allow_self_origin do_px prune_peers prune_backoff unsubscribe_backoff backoff_slack flood_publish
   graft_flood_threshold mesh_outbound_min opportunistic_graft_ticks opportunistic_graft_peers gossip_retransimission
   max_messages_per_rpc max_ihave_length max_ihave_messages iwant_followup_time published_message_ids_cache_time`;
-const KADEMLIA = `query_timeout_secs replication_factor parallelism disjoint_query_paths max_packet_size kbucket_inserts
-  caching periodic_bootstrap_interval_secs`;
+const KADEMLIA = "replication_factor parallelism disjoint_query_paths max_packet_size kbucket_inserts";
+const IDENTIFY = "agent_version push_listen_addr_updates cache_size hide_listen_addrs";
+
+/** Release 0.3.3 gave every duration a unit, and took the unit out of its name. */
+const renamedIn033 = (common: string, before: string, since: string) =>
+  or((value, place) => ignored(`${common} ${isSince("0.3.3") ? since : before}`).decode(value, place), {});
 
 const network = struct({
   backend: or(
@@ -95,8 +99,12 @@ const network = struct({
           port: or(u16, 3000),
           node_key: or(optional(ed25519Secret), null),
           gossipsub: ignored(GOSSIPSUB),
-          kademlia: ignored(KADEMLIA),
-          identify: ignored("agent_version interval_secs push_listen_addr_updates cache_size hide_listen_addrs"),
+          kademlia: renamedIn033(
+            KADEMLIA,
+            "query_timeout_secs caching periodic_bootstrap_interval_secs",
+            "query_timeout cache_size periodic_bootstrap_interval",
+          ),
+          identify: renamedIn033(IDENTIFY, "interval_secs", "interval"),
           chain_sync: ignored("peer_response_timeout max_inbound_requests"),
           nat: or(nat, { type: "traversal" }),
         }),
@@ -115,10 +123,10 @@ const blend = struct({
       struct({
         listening_address: or(multiaddr, "/ip4/0.0.0.0/udp/3400/quic-v1"),
         core_peering_degree: or(any, null),
-        edge_node_connection_timeout: or(milliseconds, "1.000000000"),
+        edge_node_connection_timeout: orSeconds(1),
         max_edge_node_incoming_connections: or(u64, 300),
         max_dial_attempts_per_peer: or(u64, 3),
-        peering_degree_check_interval: or(milliseconds, "60.000000000"),
+        peering_degree_check_interval: orSeconds(60),
       }),
       {},
     ),
@@ -129,12 +137,12 @@ const blend = struct({
 });
 
 const bootstrap = struct({
-  prolonged_bootstrap_period: or(milliseconds, "3600.000000000"),
+  prolonged_bootstrap_period: orSeconds(3600),
   force_bootstrap: or(boolean, false),
   offline_grace_period: or(
     struct({
-      grace_period: or(milliseconds, "1200.000000000"),
-      state_recording_interval: or(milliseconds, "60.000000000"),
+      grace_period: orSeconds(1200),
+      state_recording_interval: orSeconds(60),
     }),
     {},
   ),
@@ -173,7 +181,7 @@ const apiFields = {
   max_concurrent_requests: or(u64, 500),
 };
 const api = (value: unknown, place: Place) =>
-  isSince("0.4.0")
+  isSince("0.3.6")
     ? struct({ ...apiFields, allowed_hosts: or(list(hostName), []) })(value, place)
     : { ...struct(apiFields)(value, place), allowed_hosts: null };
 
@@ -190,7 +198,7 @@ const logger = struct({
 });
 
 const sdp = (value: unknown, place: Place) => {
-  const declared: object = isSince("0.3.2")
+  const declared: object = isSince("0.3.1")
     ? { declaration: or(optional(struct(provider)), null) }
     : { declaration_id: or(optional(hex()), null) };
   return struct({ ...declared, wallet: struct({ max_tx_fee: or(u64, 2 ** 64), funding_pk: fieldElement }) })(
@@ -199,7 +207,12 @@ const sdp = (value: unknown, place: Place) => {
   );
 };
 
-const user = struct({
+const kms = (value: unknown, place: Place) => {
+  const keystore: object = isSince("0.3.3") ? { keystore: or(string, "keystore.yaml") } : {};
+  return struct({ ...keystore, backend: or(struct({ keys: or(record(secretKey), {}) }), {}) })(value, place);
+};
+
+const fields = {
   network: or(network, {}),
   blend,
   cryptarchia,
@@ -215,7 +228,7 @@ const user = struct({
     }),
     {},
   ),
-  kms: or(struct({ backend: or(struct({ keys: or(record(secretKey), {}) }), {}) }), {}),
+  kms: or(kms, {}),
   wallet: struct({
     known_keys: or(record(fieldElement), {}),
     voucher_master_key_id: string,
@@ -233,7 +246,12 @@ const user = struct({
     {},
   ),
   state: or(struct({ base_folder: or(string, "./state") }), {}),
-});
+};
+
+const user = (value: unknown, place: Place) => {
+  const mining: object = isSince("0.3.0") ? { pow: ignored("mining auto_claim") } : {};
+  return struct({ ...fields, ...mining })(value, place);
+};
 
 export type UserConfig = Decoded<typeof user>;
 export const decodeUser = (value: unknown): UserConfig => decodeFile(user, value);

@@ -2,11 +2,12 @@ import type { Chain } from "../chain/chain.ts";
 import type { Entry } from "../chain/entry.ts";
 import { eventsOf } from "../chain/events.ts";
 import { forkField } from "../chain/fork.ts";
-import type { Block, Transaction } from "../chain/types.ts";
+import type { Block, Proof, Transaction } from "../chain/types.ts";
 import { isChanged } from "../command/formats.ts";
-import { hasForks, isSince, RECORDED } from "../command/version.ts";
+import { isSince, mapsSignatures, RECORDED } from "../command/version.ts";
 import { hex } from "../config/common.ts";
 import { choice, DecodeError, type Decoder, or, parsed, struct } from "../config/decode.ts";
+import { chainName, epochSlotsOf } from "../config/deployment.ts";
 import type { Node } from "../node/node.ts";
 import { failure, json, lines, notFound, stream } from "./answer.ts";
 import { type Request, readId, readQuery } from "./input.ts";
@@ -38,9 +39,14 @@ const MOST_HEADERS = 512;
 /** A stream that opens within this time of a new tip still receives that tip. */
 const REPEAT_MS = 1_000;
 
+function showProof(proof: Proof): object {
+  if (!mapsSignatures() || !("ChannelMultiSigProof" in proof)) return proof;
+  const byIndex = proof.ChannelMultiSigProof.signatures.map((one) => [one.channel_key_index, one.signature]);
+  return { ChannelMultiSigProof: { signatures: Object.fromEntries(byIndex) } };
+}
 const showTransaction = ({ hash, ops, proofs }: Transaction) => ({
   mantle_tx: { hash, ...forkField(), ops },
-  ops_proofs: proofs,
+  ops_proofs: proofs.map(showProof),
 });
 const showBlock = ({ header: { body_root, ...header }, transactions }: Block) => ({
   ...(isSince(RECORDED)
@@ -131,18 +137,35 @@ function finalStream({ chain }: Node) {
   });
 }
 
+function timeInfo({ chain: { rules }, deployment }: Node) {
+  const slot = rules.slotAt(Date.now());
+  const now = { current_slot: slot, current_epoch: rules.epochOf(slot) };
+  if (!isSince("0.4.0")) {
+    const length = isSince("0.3.0") && { slots_per_epoch: rules.epochSlots };
+    return json({ slot_duration_ms: rules.slotMs, genesis_time_unix_ms: rules.startMs, ...now, ...length });
+  }
+  const timings = deployment.eras.map(({ epoch, time, cryptarchia }) => [
+    epoch,
+    { slot_duration_ms: time.slot_duration, slots_per_epoch: epochSlotsOf(cryptarchia) },
+  ]);
+  const genesis_time = new Date(rules.startMs).toISOString().replace(".000", "");
+  return json({ genesis_time, ...now, era_timings: Object.fromEntries(timings) });
+}
+
+function limits({ chain: { rules }, deployment }: Node, request: Request) {
+  const slot = readQuery(request, struct({ slot: maybe(number) })).slot ?? rules.slotAt(Date.now());
+  const era = deployment.eras.findLast(({ epoch }) => epoch <= rules.epochOf(slot));
+  if (!era) throw notFound();
+  const { max_transactions, max_transactions_size: bytes } = era.cryptarchia;
+  return json({ slot, max_transactions, max_transactions_size: bytes, max_op_data_size: Math.floor((bytes * 7) / 8) });
+}
+
 export const chainRoutes: Routes = {
   "GET /cryptarchia/info": info,
-  "GET /time/info": ({ chain: { rules } }) => {
-    const slot = rules.slotAt(Date.now());
-    // The node's sources don't show this duration's format, so use the least informative one: a bare number.
-    const era_timings = { 0: { slot_duration: rules.slotMs / 1_000, slots_per_epoch: rules.epochSlots } };
-    const time = isSince("0.4.0")
-      ? { genesis_time: new Date(rules.startMs).toISOString().replace(".000", ""), era_timings }
-      : { slot_duration_ms: rules.slotMs, genesis_time_unix_ms: rules.startMs };
-    return json({ ...time, current_slot: slot, current_epoch: rules.epochOf(slot) });
-  },
-  ...(hasForks() && { "GET /chain/fork": () => json(forkField()) }),
+  "GET /time/info": timeInfo,
+  "GET /chain/id": ({ chain }) => json({ chain_id: chainName(chain.genesis.block) }),
+  "GET /chain/fork": () => json({ fork_digest: null, ...forkField() }),
+  "GET /mantle/limits": limits,
   "GET /cryptarchia/headers": headers,
   "GET /cryptarchia/blocks": finalBlocks,
   "GET /cryptarchia/blocks_range": range,

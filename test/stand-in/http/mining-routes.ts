@@ -6,6 +6,7 @@ import { type Request, readBody } from "./input.ts";
 import type { Routes } from "./routes.ts";
 
 const REWARD = 1_000;
+const TICKET_SLOTS = 100;
 const miner = { isOn: false, tickets: 0 };
 
 function switchTo(isOn: boolean) {
@@ -32,7 +33,13 @@ function claim(node: Node, request: Request) {
 export const miningRoutes: Routes = {
   "PUT /pow/mining/start": () => switchTo(true),
   "PUT /pow/mining/stop": () => switchTo(false),
-  "GET /pow/status": () => json({ is_mining: miner.isOn, auto_claim: { is_armed: false, targets: [] } }),
-  "GET /pow/rewards/claimable": () => json({ claimable_tickets: miner.isOn ? ++miner.tickets : miner.tickets }),
+  "GET /pow/status": () => {
+    const auto_claim = { is_armed: false, tick: { unit: "seconds", value: 10 }, targets: [] };
+    return json({ is_mining: miner.isOn, are_rewards_enabled: true, auto_claim });
+  },
+  "GET /pow/rewards/claimable": () => {
+    if (miner.isOn) miner.tickets++;
+    return json({ claimable_tickets: miner.tickets, slots_until_expiry: Array(miner.tickets).fill(TICKET_SLOTS) });
+  },
   "POST /pow/claim": claim,
 };

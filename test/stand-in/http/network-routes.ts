@@ -1,4 +1,4 @@
-import { isSince, version } from "../command/version.ts";
+import { buildInfo, isSince, version } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { any, string, struct, wrongType } from "../config/decode.ts";
 import { ed25519PublicKey, peerId } from "../crypto/keys.ts";
@@ -20,7 +20,7 @@ function blendInfo(node: Node) {
 }
 
 export const networkRoutes: Routes = {
-  "GET /version": () => json(version()),
+  "GET /version": () => json(isSince("0.3.0") ? buildInfo() : version()),
   "GET /network/info": ({ user, name, peers }) => {
     const { host, port } = user.network.backend.swarm;
     const names = [...peers.connected.keys()];

@@ -3,7 +3,7 @@ import type { Ledger } from "../chain/ledger.ts";
 import { zkSign } from "../chain/proofs.ts";
 import { DELAY_EPOCHS, isStanding } from "../chain/provider.ts";
 import type { Declaration, Operation } from "../chain/types.ts";
-import { isSince, noteField } from "../command/version.ts";
+import { hasForks, isSince, noteField } from "../command/version.ts";
 import { hex, multiaddr } from "../config/common.ts";
 import { any, optional, or, struct } from "../config/decode.ts";
 import { fromHex } from "../crypto/bytes.ts";
@@ -21,7 +21,8 @@ function showDeclarations({ providers }: Ledger, epoch: number) {
     const { service_type, provider_id, locators, zk_id } = declared;
     const note = { [noteField()]: declared[noteField()] };
     const times = { created, active: created + DELAY_EPOCHS, withdraw_at, nonce };
-    return [id, { service_type, provider_id, ...note, locators, zk_id, ...times }] as const;
+    const origin = isSince("0.4.0") && { legacy: !hasForks() };
+    return [id, { service_type, provider_id, ...note, locators, zk_id, ...times, ...origin }] as const;
   });
   return json(isSince("0.2.1") ? Object.fromEntries(shown) : shown.map(([, withoutId]) => withoutId));
 }
@@ -43,7 +44,7 @@ function send(node: Node, op: Operation, declared: Declaration["payload"]): stri
 function join(node: Node, request: Request) {
   const { user, chain, wallet } = node;
   const zk_id = user.blend.core.zk.secret_key_kms_id;
-  const named = isSince("0.4.0") ? or(optional(hex()), null) : hex();
+  const named = isSince("0.3.3") ? or(optional(hex()), null) : hex();
   const body = readBody(request, struct({ locator: multiaddr, [noteField()]: named }));
   const note = body[noteField()] ?? wallet.notes(zk_id, chain.tip)[0]?.[0];
   if (note === undefined) throw failure(404, "The Blend key has no note");
@@ -54,17 +55,16 @@ function join(node: Node, request: Request) {
   const op = { opcode: 32, payload } as Declaration;
   const declaration_id = declarationId(op);
   const tx_id = chain.tip.ledger.providers.has(declaration_id) ? null : send(node, op, op.payload);
-  if (isSince("0.4.0")) return json({ declaration_id, tx_id });
-  return json(tx_id === null && isSince("0.3.1") ? null : declaration_id);
+  return json(isSince("0.3.1") ? { declaration_id, tx_id } : declaration_id);
 }
 
 function withdraw(node: Node, request: Request) {
   const declaration_id = readBody(request, hex());
   const own = node.chain.tip.ledger.providers.get(declaration_id);
-  const note = own && !isSince("0.4.0") && { [noteField()]: own.declared[noteField()] };
+  const note = own && !hasForks() && { [noteField()]: own.declared[noteField()] };
   const payload = own && { declaration_id, nonce: own.nonce + 1, ...note };
   const tx_id = payload ? send(node, { opcode: 33, payload }, own.declared) : null;
-  return json(isSince("0.4.0") ? { declaration_id, tx_id } : null);
+  return json(isSince("0.3.1") ? { declaration_id, tx_id } : null);
 }
 
 function adopt({ chain }: Node, request: Request) {

@@ -1,6 +1,8 @@
 import { voucherOf } from "../chain/build.ts";
+import { BLOCK_REWARD } from "../chain/fees.ts";
 import type { Operation } from "../chain/types.ts";
 import { isChanged } from "../command/formats.ts";
+import { isSince } from "../command/version.ts";
 import { ZERO } from "../crypto/bytes.ts";
 import type { Node } from "../node/node.ts";
 import { failure, json, mislabelled } from "./answer.ts";
@@ -39,9 +41,9 @@ function claim(node: Node) {
 
 export const rewardRoutes: Routes = {
   "POST /leader/claim": claim,
-  "GET /leader/claim/vouchers": (node) =>
-    mislabelled({
-      tip: node.chain.tip.id,
-      vouchers: vouchersOf(node).map((voucher) => ({ commitment: voucher, nullifier: voucher })),
-    }),
+  "GET /leader/claim/vouchers": (node) => {
+    const vouchers = vouchersOf(node).map((voucher) => ({ commitment: voucher, nullifier: voucher }));
+    const worth = isSince("0.3.0") && { reward_amount: BLOCK_REWARD, total_claimable: BLOCK_REWARD * vouchers.length };
+    return mislabelled({ tip: node.chain.tip.id, vouchers, ...worth });
+  },
 };

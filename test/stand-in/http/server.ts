@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { isIP } from "node:net";
-import { isChanged, renamedIn } from "../command/formats.ts";
+import { changedIn, isChanged } from "../command/formats.ts";
 import { isSince, RECORDED } from "../command/version.ts";
 import type { Node } from "../node/node.ts";
 import { type Answer, description, empty, Refusal, text } from "./answer.ts";
@@ -34,6 +34,9 @@ const ADDED: Record<string, string> = {
   "/mantle/gas-prices": "0.2.1",
   "/mantle/sdp/snapshot": "0.2.1",
   "/wallet/fund": "0.2.1",
+  "/chain/id": "0.3.0",
+  "/chain/fork": "0.4.0",
+  "/mantle/limits": "0.4.0",
   "/version": RECORDED,
   "/blend/transactions/disperse": RECORDED,
   "/blend/transactions/pending": RECORDED,
@@ -120,8 +123,8 @@ async function find(node: Node, incoming: IncomingMessage): Promise<Answer | nul
     type: incoming.headers["content-type"],
   });
   const { body } = answer;
-  if (typeof body === "string") return { ...answer, body: renamedIn(route.path, body) };
-  return { ...answer, body: (send) => body((line) => send(JSON.parse(renamedIn(route.path, JSON.stringify(line))))) };
+  if (typeof body === "string") return answer.status < 300 ? { ...answer, body: changedIn(route.path, body) } : answer;
+  return { ...answer, body: (send) => body((line) => send(JSON.parse(changedIn(route.path, JSON.stringify(line))))) };
 }
 
 function write({ status, type, headers, body }: Answer, response: ServerResponse): void {

@@ -45,9 +45,11 @@ export const transactionRoutes: Routes = {
   "GET /mantle/metrics": ({ mempool }) =>
     json({ pending_items: mempool.waiting.size, last_item_timestamp: mempool.lastArrival }),
   "POST /mantle/status": ({ mempool }, request) => {
-    // The real node forgets a transaction as soon as it is included in a block.
-    const hashes = readBody(request, list(hex()));
-    return json(hashes.map((hash) => (mempool.waiting.has(hash) ? "Pending" : "Unknown")));
+    // Before 0.3.6, the real node forgets a transaction as soon as it is included in a block.
+    const isRetained = (hash: string) => isSince("0.3.6") && mempool.retained.has(hash);
+    const statusOf = (hash: string) =>
+      mempool.waiting.has(hash) ? "Pending" : isRetained(hash) ? "Retained" : "Unknown";
+    return json(readBody(request, list(hex())).map(statusOf));
   },
   "GET /mantle/gas-prices": ({ chain }, request) => {
     const { tip } = readQuery(request, struct({ tip: or(optional(hex()), null) }));

@@ -21,7 +21,7 @@ export interface Received extends Signed {
   transactionBytes: number;
 }
 
-const hasVersion = () => !isSince("0.3.1");
+const hasVersion = () => !isSince("0.3.0");
 /**
  * The stand-in has no binary form of most operations. The test peer forwards transactions without parsing them, so JSON
  * is enough.

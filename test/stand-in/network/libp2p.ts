@@ -17,7 +17,7 @@ const TARGET = "logos_blockchain_chain_network_service";
 const MAX_KNOWN = 5;
 
 /**
- * Returns the names of the libp2p protocols. Up to release 0.3.0, they are in the deployment file. Later releases
+ * Returns the names of the libp2p protocols. Before release 0.3.0, they are in the deployment file. Later releases
  * derive them from the fork digest.
  */
 function namesOf(deployment: Deployment) {

@@ -1,6 +1,6 @@
 import { createSocket } from "node:dgram";
 import type { Rules } from "../chain/rules.ts";
-import { milliseconds } from "../config/common.ts";
+import { orSeconds } from "../config/common.ts";
 import type { UserConfig } from "../config/user.ts";
 
 const SECONDS_TO_1970 = 2_208_988_800;
@@ -9,7 +9,7 @@ const LEAST_OFFSET_MS = 900;
 
 /** Sets the node's clock by its time server. Only asks servers that are given as an IPv4 address. */
 export function followTimeServer({ time }: UserConfig, rules: Rules): void {
-  const { server, update_interval = "15.000000000" } = (time["backend"] ?? {}) as Record<string, unknown>;
+  const { server, update_interval } = (time["backend"] ?? {}) as Record<string, unknown>;
   const [, host, port] = /^([\d.]+):(\d+)$/.exec(String(server)) ?? [];
   if (!host) return;
   const socket = createSocket("udp4").on("error", () => {});
@@ -29,5 +29,5 @@ export function followTimeServer({ time }: UserConfig, rules: Rules): void {
     socket.send(request, Number(port), host);
   };
   ask();
-  setInterval(ask, milliseconds(update_interval, { path: "time.backend.update_interval", unknown: [] }));
+  setInterval(ask, orSeconds(15).decode(update_interval, { path: "time.backend.update_interval", unknown: [] }));
 }

@@ -53,6 +53,9 @@ export class Node {
       for (const { hash } of gained) this.seen.add(hash);
       this.mempool.remove(gained);
     });
+    chain.on("final", ({ block }) => {
+      for (const { hash } of block.transactions) this.mempool.retained.delete(hash);
+    });
     // Without peers, every new block is the node's own.
     chain.on("block", () => {
       if (peers.connected.size > 0) return;

@@ -5,7 +5,7 @@ import { decodeDeployment } from "../../stand-in/config/deployment.ts";
 import { readYaml } from "../../stand-in/config/yaml.ts";
 import { deploymentFile, type FileValue, genesisBlock, toYaml, zkKey } from "./support/files.ts";
 
-/** Returns the deployment file of releases since 0.3.1. */
+/** Returns the deployment file of releases since 0.3.0. */
 function inEras(): FileValue {
   const genesis_block = genesisBlock([{ value: 5, pk: zkKey("note").public }], "test", 1_800_000_000);
   delete genesis_block.header.version;
@@ -65,9 +65,9 @@ const rename = (file: FileValue, epoch: string) => {
   file.eras = { [epoch]: file.eras[0] };
 };
 const CASES: [what: string, release: string, change: (file: FileValue) => void, refusal: string | null][] = [
-  ["the file as it is", "0.3.1", () => {}, null],
+  ["the file as it is", "0.3.0", () => {}, null],
   ["the file with a unit", "0.3.6", (file) => (file.eras[0].time.slot_duration = "1s"), null],
-  ["a second without a unit", "0.3.6", () => {}, 'invalid value: string "1.000000000", expected a duration'],
+  ["a second without a unit", "0.3.6", () => {}, "time unit needed, for example 1sec or 1ms"],
   ["an epoch in quotes", "0.3.1", (file) => rename(file, "zero"), 'invalid type: string "0", expected u32'],
   ["no era", "0.3.1", (file) => (file.eras = {}), "the era schedule must contain at least one era"],
   ["a late era", "0.3.1", (file) => rename(file, "3"), "the first era must start at epoch 0, not at epoch 3"],

@@ -1,5 +1,5 @@
 /**
- * Tests the operations of releases that couldn't be recorded, so the rules here come from the node's source code alone.
+ * Tests the rules of later releases that no recording shows. They come from the node's source code.
  */
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
@@ -42,7 +42,7 @@ test("since 0.3.0, a channel's configuration has the previous configuration as i
 });
 
 test("since 0.4.0, a declaration's id derives from its key, and a withdrawal needs the epoch but no note", (t) => {
-  const { ledger, apply } = release(t, "0.4.0-rc.2");
+  const { ledger, apply } = release(t, "0.4.4");
   const zk_sig = zkSign(ID, [blend.public, blend.public]);
   const declared = { service_type: "BN", locators: [], provider_id: signing.public, zk_id: blend.public };
   apply(32, { ...declared, service_note_id: ID }, { ZkAndEd25519Sigs: { zk_sig, ed25519_sig: signature } });
