@@ -7,7 +7,7 @@ import { doctor } from "../support/doctor.ts";
 import { writeStandIn } from "../support/planted-builds.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 
-const RELEASES = ["0.3.1", "0.3.6", "0.4.0-rc.2", "0.4.7"];
+const RELEASES = ["0.3.0", "0.3.1", "0.3.7", "0.4.4", "0.4.7"];
 
 /** Maps each change of the stand-in to the one assumption that doctor must report as different. */
 const CHANGES = {

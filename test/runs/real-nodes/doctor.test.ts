@@ -15,7 +15,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     "doctor finds no differences in a node whose wallet is occasionally slow, and saves no secret in its recording",
     MAIN_PATH,
     async (t) => {
-      const env = { STAND_IN_VERSION: "0.4.0-rc.2", STAND_IN_CHANGE: "late-wallet" };
+      const env = { STAND_IN_VERSION: "0.4.4", STAND_IN_CHANGE: "late-wallet" };
       const { code, differing, saved } = await doctor(t, env, REAL_NODE);
       assert.deepEqual([code, differing, replay(saved)], [0, [], []]);
       assert.equal(JSON.parse(saved).clock, STEADY_CLOCK.at(-1) ?? "real");

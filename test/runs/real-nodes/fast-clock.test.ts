@@ -155,7 +155,7 @@ it("settings that the node refuses only in combination give a usage error, not a
     t,
     ".topologyWith((t) => t.validators(1).securityParam(10)).chainWith({ settings: { uncleWindow: 12 } })",
   );
-  const node = writeStandIn(join(cwd, "node"), { STAND_IN_VERSION: "0.4.0-rc.2" });
+  const node = writeStandIn(join(cwd, "node"), { STAND_IN_VERSION: "0.4.4" });
   const { code, stderr } = await nomosRun(t, ["run", "a.scenario.ts", "--node-bin", node], { cwd });
   assert.equal(code, 64, stderr);
   assert.match(

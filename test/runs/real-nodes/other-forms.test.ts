@@ -123,7 +123,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
 
   for (const [version, acts] of [
     ["0.2.0", "configure declare deposit message retire transfer withdraw"],
-    ["0.4.0-rc.2", "configure declare deposit fund message move retire transfer withdraw"],
+    ["0.4.4", "configure declare deposit fund message move retire transfer withdraw"],
   ] as const) {
     it(`each type of operation is encoded in the format of ${version}`, async (t) => {
       const kinds = 'kinds(["configuration", "withdrawal", "declaration", "funded", "sequencers"])';
@@ -237,7 +237,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
 
   for (const [STAND_IN_VERSION, allowed] of [
     ["0.2.0", ["zk-id-twice", "provider-twice", "wrong-proof-type"]],
-    ["0.4.0-rc.2", ["withdrawn-other-note"]],
+    ["0.4.4", ["withdrawn-other-note"]],
   ] as const) {
     it(`release ${STAND_IN_VERSION} gets only the flaws that it must refuse`, async (t) => {
       const flaws = [

@@ -50,7 +50,7 @@ export default scenario("requests")
 test("on 0.4, status 500 for a transaction of another fork is a known bug, whatever its message", async (t) => {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "requests.scenario.ts"), REQUESTS);
-  const node = writeStandIn(join(cwd, "node"), { STAND_IN_PAUSE_FACTOR: "0.05", STAND_IN_VERSION: "0.4.0-rc.2" });
+  const node = writeStandIn(join(cwd, "node"), { STAND_IN_PAUSE_FACTOR: "0.05", STAND_IN_VERSION: "0.4.4" });
   const args = ["run", "requests.scenario.ts", "--node-bin", node, "--seed", "1", ...STEADY_CLOCK];
   const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
   assert.equal(code, 0, stdout + stderr);

@@ -19,9 +19,9 @@ const WITHOUT_VERSION = "51 of 51 offers tested; unknown-version doesn't apply t
 for (const [version, summary] of variants({
   usual: [
     ["0.3.6", WITHOUT_VERSION],
-    ["0.4.0-rc.2", WITHOUT_VERSION],
+    ["0.4.4", WITHOUT_VERSION],
   ],
-  thorough: [["0.3.0", "53 of 53 offers tested"]],
+  thorough: [["0.0.0", "53 of 53 offers tested"]],
 })) {
   test(`the test peer learns the protocol names and the block format of release ${version}, and tests every case`, async (t) => {
     const cwd = scratch(t);

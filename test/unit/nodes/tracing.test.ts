@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../lib/core/errors.ts";
-import { dialectsOf } from "../../../lib/nodes/logos/dialect.ts";
 import { machineConfig as logosConfig } from "../../../lib/nodes/logos/files/config.ts";
+import { dialectsOf } from "../../../lib/nodes/logos/generations/releases.ts";
 import { machineConfig as nomosConfig } from "../../../lib/nodes/nomos/config.ts";
 import { tracingOf, tracingOfNode } from "../../../lib/nodes/real/tracing.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";

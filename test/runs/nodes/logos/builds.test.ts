@@ -6,7 +6,6 @@ import test, { type TestContext } from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
 import { NO_GENESIS } from "../../../../lib/model/chain/genesis.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
-import { logosChain } from "../../../../lib/nodes/logos/chain.ts";
 import { settingsValidationErrors } from "../../../../lib/nodes/logos/files/settings.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
 import { SAMPLE } from "../../../../lib/nodes/logos/program.ts";
@@ -15,7 +14,6 @@ import { findCheckout, INPUTS } from "../../../../lib/nodes/logos/unknown/checko
 import { parseYaml, valueAt } from "../../../../lib/nodes/logos/unknown/document.ts";
 import { checkBuilds } from "../../../../lib/plan/checks/programs.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
-import { toLittleEndianHex } from "../../../stand-in/crypto/keys.ts";
 import { standInCheckout } from "../../../support/checkout.ts";
 import { STAND_IN } from "../../../support/logos-node.ts";
 import { scratch } from "../../../support/program.ts";
@@ -74,21 +72,10 @@ test("each node program gets the same genesis in its own file format, with its p
 
 test("mixing releases with incompatible chains is refused, and the error names both versions", async (t) => {
   const file = (version: string) => ({ file: release(scratch(t), version) });
-  const plan = plannedForRealNodes(network().program("old", file("0.3.0")).program("new", file("0.3.2")).build());
+  const plan = plannedForRealNodes(network().program("old", file("0.2.2")).program("new", file("0.3.2")).build());
   assert.deepEqual((await prepare(plan)).refusals, [
-    "old (0.3.0) and new (0.3.2) can't share a chain: they make different genesis blocks from the same stakes",
+    "old (0.2.2) and new (0.3.2) can't share a chain: they make different genesis blocks from the same stakes",
   ]);
-});
-
-test("if a node checkout derives public keys in the newer way (nullifier keys), the genesis funds the wallets under those keys", async (t) => {
-  // The node's circuits fix this public key for the secret 0.
-  const publicKey = toLittleEndianHex(972202553888197888567329063379813321440011391652189983173398887118271398762n);
-  const plan = fromCheckout(t, { publicKey });
-  const { kind, render } = await prepare(plan);
-  const key = must(kind.chain.keptWallets?.(plan).keys[0], "a wallet");
-  assert.notEqual(key, logosChain.keptWallets?.(plan).keys[0]);
-  const { own, deployment } = await render();
-  assert.deepEqual([own.includes(key), deployment.includes(key)], [true, true]);
 });
 
 test("a node checkout is refused if its keys are of an unknown kind, or if its genesis tool fails", async (t) => {

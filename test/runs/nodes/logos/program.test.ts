@@ -8,8 +8,8 @@ import type { Clock } from "../../../../lib/core/clock.ts";
 import { CodedError } from "../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { DEFAULT_BLEND } from "../../../../lib/model/node/chain-definition.ts";
-import { dialectsNear, dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { START } from "../../../../lib/nodes/logos/files/files.ts";
+import { dialectsNear, dialectsOf, KNOWN_RELEASES } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { findProgram, type LogosProgram, SAMPLE } from "../../../../lib/nodes/logos/program.ts";
 import { askProgram } from "../../../../lib/nodes/real/ask-program.ts";
 import { refusalOf, versionOf } from "../../../../lib/nodes/real/program.ts";
@@ -70,6 +70,7 @@ const MACHINES: Readonly<Record<string, number>> = { x86_64: 62, aarch64: 183 };
 
 const GIVE = "Set the path to logos-blockchain-node with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.";
 const NEWER = "Use a newer system, such as Debian 13 or Ubuntu 24.04, or build the node on this machine.";
+const NEWEST = KNOWN_RELEASES.split(" ").at(-1);
 const OTHER_BUILDS = "For another build, name its checkout with --node-source, or its files with --node-files.";
 
 describe("findProgram", { concurrency: 2 }, () => {
@@ -210,24 +211,31 @@ describe("findProgram", { concurrency: 2 }, () => {
 
   it("a leading v and words after the version don't change the release", () => {
     for (const version of ["v0.3.6", "0.3.6 (1a2b3c4 2026-11-02)", "v0.3.6+local"]) {
-      assert.equal(dialectsOf(version), dialectsOf("0.3.6"), version);
+      assert.deepEqual(dialectsOf(version), dialectsOf("0.3.6"), version);
     }
-    assert.equal(dialectsOf("v0.4.0-rc.2 (1a2b3c4)"), dialectsOf("0.4.0-rc.2"));
+    assert.deepEqual(dialectsOf("v0.4.4 (1a2b3c4)"), dialectsOf("0.4.4"));
     assert.equal([...dialectsNear("v0.2.9").values()][0], "0.2.4");
   });
 
   it("findProgram treats an unknown version like the nearest release whose files it accepts", async (t) => {
     const like = (version: string, release: string) =>
-      program(t, script(`[ "$1" = --version ] && exec echo logos-blockchain-node ${version}`, reporting(release)));
-    assert.equal((await find(program(t, reporting("0.4.0-rc.2")))).treatedAs, undefined);
-    assert.equal((await find(program(t, reporting("0.4.7")))).treatedAs, "0.4.0-rc.2");
-    assert.equal((await find(like("0.4.1", "0.3.6"))).treatedAs, "0.3.6");
+      program(
+        t,
+        script(
+          `[ "$1" = --version ] && exec echo logos-blockchain-node ${version}`,
+          `export STAND_IN_CHANGE=${version === "0.0.0" ? "from-source" : ""}`,
+          reporting(release),
+        ),
+      );
+    assert.equal((await find(program(t, reporting("0.4.4")))).treatedAs, undefined);
+    assert.equal((await find(program(t, reporting("0.4.7")))).treatedAs, "0.4.4");
+    assert.equal((await find(like("0.4.1", "0.3.6"))).treatedAs, "0.3.7");
     // Even for a known release or a build from source, the reported version is only the first guess.
-    assert.equal((await find(like("0.3.5-rc.2", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
-    assert.equal((await find(like("0.0.0", "0.4.0-rc.2"))).treatedAs, "0.4.0-rc.2");
+    assert.equal((await find(like("0.3.6-rc.2", "0.4.4"))).treatedAs, "0.4.0");
+    assert.equal((await find(like("0.0.0", "0.4.4"))).treatedAs, "0.4.4");
     assert.equal((await find(like("0.4.1", "0.3.1"), { version: "0.3.1" })).treatedAs, "0.3.1");
     // `treatedAs` must be set here too, because known bugs are excused only up to this release.
-    assert.equal((await find(like("0.0.0", "0.4.0-rc.2"), { version: "0.4.0-rc.2" })).treatedAs, "0.4.0-rc.2");
+    assert.equal((await find(like("0.0.0", "0.4.4"), { version: "0.4.4" })).treatedAs, "0.4.4");
   });
 
   it("findProgram rejects an unknown version that accepts no known files", async (t) => {
@@ -237,21 +245,21 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
     await refuses(
       find(path),
-      `NR-NODE-VERSION ${path} (1.0.0) rejects the files of all known releases, and says of those of 0.4.0-rc.2: no | nomos-run knows the configuration files of 0.2.0 to 0.4.0-rc.2. ${OTHER_BUILDS}`,
+      `NR-NODE-VERSION ${path} (1.0.0) rejects the files of all known releases, and says of those of ${NEWEST}: no | nomos-run knows the configuration files of ${KNOWN_RELEASES}. ${OTHER_BUILDS}`,
     );
     await refuses(
       find(path, { version: "0.5" }),
-      "NR-NODE-VERSION LOGOS_BLOCKCHAIN_NODE_VERSION is 0.5, but only 0.2.0 to 0.4.0-rc.2 are known | Unset it, so that the nearest release is tried.",
+      `NR-NODE-VERSION LOGOS_BLOCKCHAIN_NODE_VERSION is 0.5, but only ${KNOWN_RELEASES} are known | Unset it, so that the nearest release is tried.`,
     );
   });
 
   for (const [version, second, metricsForm, setting] of [
-    ["0.3.1", "1.000000000", "variant", "declaration_id"],
+    ["0.3.0", "1.000000000", "variant", "declaration_id"],
     ["0.3.6", "1s", "mapping", "declaration"],
   ] as const) {
     it(`release ${version} gets durations and metrics settings in the formats that it accepts, and only a Blend provider gets a declaration setting`, async (t) => {
       const found = await find(program(t, reporting(version)));
-      assert.deepEqual([found.dialect.second, found.metricsForm], [second, metricsForm]);
+      assert.deepEqual([found.dialect.duration(1), found.metricsForm], [second, metricsForm]);
       const plan = { ...SAMPLE.plan, chain: { blend: { ...DEFAULT_BLEND, providers: 1 } } };
       const chain = await found.define(plan, { ...SAMPLE.binding });
       const keysOf = (name: string) =>
@@ -269,7 +277,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     const path = program(t, reporting("0.3.6"));
     await refuses(
       find(path, { version: "0.2.2" }),
-      `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: missing field \`eras\` | nomos-run knows the configuration files of 0.2.0 to 0.4.0-rc.2. ${OTHER_BUILDS}`,
+      `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: time unit needed, for example 1sec or 1ms | nomos-run knows the configuration files of ${KNOWN_RELEASES}. ${OTHER_BUILDS}`,
     );
   });
 });

@@ -7,8 +7,8 @@ import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
 import { createLogosClient } from "../../../../lib/nodes/logos/api/client.ts";
-import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { filesOf, START } from "../../../../lib/nodes/logos/files/files.ts";
+import { dialectsOf } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { nodeKeys } from "../../../../lib/nodes/logos/keys.ts";
 import { networkOf } from "../../../../lib/nodes/logos/network.ts";
 import { findProgram } from "../../../../lib/nodes/logos/program.ts";
@@ -81,25 +81,16 @@ describe("older releases", { concurrency: 2 }, () => {
   });
 });
 
-it("a build from source gets a genesis with the integer widths that it expects", async (t) => {
-  for (const [release, widths] of [
-    ["0.2.0", [8, 8]],
-    ["0.2.2", [1, 4]],
+it("a build from source that accepts only the files of an old release is treated like that release", async (t) => {
+  for (const [release, treatedAs] of [
+    ["0.2.0", "0.2.0"],
+    ["0.2.2", "0.2.4"],
   ] as const) {
     const path = join(scratch(t), "node");
     const version = '[ "$1" = --version ] && exec echo logos-blockchain-node 0.0.0';
     writeFileSync(path, `#!/bin/sh\n${version}\nSTAND_IN_VERSION=${release} exec "${STAND_IN}" "$@"\n`, {
       mode: 0o755,
     });
-    const { dialect } = await findProgram({ path, image: undefined, version: undefined }, {});
-    assert.deepEqual("genesis" in dialect && [dialect.genesis.lengthBytes, dialect.genesis.timeBytes], widths);
+    assert.equal((await findProgram({ path, image: undefined, version: undefined }, {})).treatedAs, treatedAs);
   }
-});
-
-it("a build between two known file formats gets the files that it accepts", async (t) => {
-  const path = join(scratch(t), "node");
-  const version = '[ "$1" = --version ] && exec echo logos-blockchain-node 0.0.0';
-  const check = "grep -q window_absorption_parameter deployment.yaml && ! grep -q pow_config deployment.yaml";
-  writeFileSync(path, `#!/bin/sh\n${version}\n${check}\n`, { mode: 0o755 });
-  assert.equal((await findProgram({ path, image: undefined, version: undefined }, {})).treatedAs, "August 2026");
 });

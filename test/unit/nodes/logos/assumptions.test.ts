@@ -6,8 +6,8 @@ import type { Transport } from "../../../../lib/model/node/node-client.ts";
 import { type Bench, type BenchProcess, FOLLOWER, LEADER } from "../../../../lib/nodes/logos/assumptions/bench.ts";
 import { OF_PROCESS } from "../../../../lib/nodes/logos/assumptions/process.ts";
 import { tryAll } from "../../../../lib/nodes/logos/assumptions/try-all.ts";
-import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { ownDefinition } from "../../../../lib/nodes/logos/files/files.ts";
+import { dialectsOf } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { type LogosProgram, SAMPLE } from "../../../../lib/nodes/logos/program.ts";
 
 /** A node that answers its first request, and then exits as after a panic. */

@@ -4,12 +4,11 @@ import { parse } from "yaml";
 import { must } from "../../../../lib/core/errors.ts";
 import { lotteryOf } from "../../../../lib/model/node/node-kind.ts";
 import { idOfDeclaration } from "../../../../lib/nodes/logos/declarations.ts";
-import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { fraction } from "../../../../lib/nodes/logos/files/deployment.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files/files.ts";
 import { returnConfig, timersConfig } from "../../../../lib/nodes/logos/files/settings.ts";
+import { dialectsOf } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
-import { miningValidationErrors } from "../../../../lib/nodes/logos/mining.ts";
 import { chainEntries } from "../../../../lib/plan/describe/chain.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
 import type { ChainOptions } from "../../../../lib/scenario/builder/chain.ts";
@@ -161,21 +160,17 @@ test("plan warns that Blend traffic bypasses the link relays on Kubernetes", () 
   assert.equal(warns({}, "delay"), false);
 });
 
-test("the settings of mining reach the deployment file, and an older release is refused", () => {
+test("the settings of mining reach the deployment file as a pool and a rate", () => {
   const options = { mining: { reward: 5_000, rewards: 3, difficulty: 4 } };
   const { reward } = filesFor(options, "validator-0", "0.3.1").deployment.eras[0].cryptarchia.pow_config;
   assert.partialDeepStrictEqual(reward, {
     epoch_reward_genesis: 5_000,
     reward_pool_genesis: 15_000,
     minimum_difficulty: 4,
-    rate_num: 1,
   });
-  const [validationError] = miningValidationErrors(
-    planned(options),
-    must(dialectsOf("0.2.2")?.[0], "a dialect"),
-    "0.2.2",
-  );
-  assert.equal(validationError?.message, "chainWith sets mining, but 0.2.2 can't mine rewards");
+  // The node divides an epoch's share of the pool among the claims that it expects in the epoch's 100 blocks.
+  const { reward_pool_genesis: pool, rate_num, rate_den, target_claim_per_block: claims } = reward;
+  assert.equal((pool * rate_num) / (rate_den * claims * 100), 5_000);
 });
 
 test("node settings are written to the configuration files, and settings for a restart apply only to a restart", () => {

@@ -6,9 +6,10 @@ import { must } from "../../../../lib/core/errors.ts";
 import { loopbackCandidates } from "../../../../lib/deployers/local/addresses.ts";
 import type { Binding } from "../../../../lib/model/backend/binding.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
-import { dialectsOf, type MetricsForm } from "../../../../lib/nodes/logos/dialect.ts";
+import { type MetricsForm } from "../../../../lib/nodes/logos/dialect.ts";
 import { machineConfig, type ProgramForms } from "../../../../lib/nodes/logos/files/config.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files/files.ts";
+import { dialectsOf } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { tracingOf } from "../../../../lib/nodes/real/tracing.ts";
 import { readEnvironment } from "../../../../lib/plan/environment.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
@@ -26,16 +27,7 @@ function bindingOf(plan: Plan): Binding {
   };
 }
 
-/** For each release, the index of the configuration format that it accepts. */
-const RELEASES = {
-  "0.2.0": 0,
-  "0.2.2": 0,
-  "0.0.0": 0,
-  "0.3.0": 0,
-  "0.3.1": 0,
-  "0.3.6": 1,
-  "0.4.0-rc.2": 0,
-};
+const RELEASES = ["0.2.0", "0.2.2", "0.0.0", "0.3.0", "0.3.2", "0.3.3", "0.3.7", "0.4.4"];
 
 /** Runs the stand-in's `--check-config` on a folder, as the given release. */
 function check(folder: string, release: string): unknown {
@@ -57,8 +49,8 @@ for (const count of [1, 3, 10]) {
       .withRunDuration("3m");
     const plan = plannedForRealNodes(written.build());
     const binding = bindingOf(plan);
-    for (const [release, index] of Object.entries(RELEASES)) {
-      const dialect = must(dialectsOf(release)?.[index], `the dialect of ${release}`);
+    for (const release of RELEASES) {
+      const dialect = must(dialectsOf(release)?.[0], `the dialect of ${release}`);
       for (const { name } of plan.topology.nodes) {
         for (const { path, content } of filesOf(plan, binding, dialect, name))
           writeFileSync(join(folder, path), content);
@@ -80,7 +72,11 @@ const FORMS: [release: string, filesOf: string, metricsForm: MetricsForm | null,
   ["0.2.2", "0.2.0", null, /missing field `protocol`/],
   ["0.2.2", "0.0.0", null, /missing field `block_root`/],
   ["0.3.0", "0.3.0", "variant", VALID],
-  ["0.3.0", "0.0.0", null, /missing field `network_absorption_in_rounds`/],
+  ["0.3.0", "0.0.0", null, /missing field `eras`/],
+  ["0.3.2", "0.3.3", null, /expected a decimal point/],
+  ["0.3.3", "0.3.2", null, /time unit needed/],
+  ["0.4.4", "0.4.4", "mapping", VALID],
+  ["0.4.4", "0.3.7", null, /expected a Value::Tagged enum/],
   ["0.3.1", "0.3.1", "variant", VALID],
   ["0.3.1", "0.3.1", "mapping", /invalid type: map, expected a Value::Tagged enum/],
   ["0.3.2", "0.3.2", "mapping", VALID],

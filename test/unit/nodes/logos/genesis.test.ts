@@ -5,29 +5,29 @@ import test from "node:test";
 import { parse } from "yaml";
 import { publicKeyOf } from "../../../../lib/model/chain/keys.ts";
 import { fromLittleEndian } from "../../../../lib/model/chain/scalars.ts";
-import { genesisBlock, genesisId } from "../../../../lib/nodes/logos/files/genesis.ts";
+import { genesisId } from "../../../../lib/nodes/logos/files/genesis.ts";
+import { AUGUST_2026 } from "../../../../lib/nodes/logos/generations/v0.2/dialects.ts";
 import { zkKey } from "../../../../lib/nodes/logos/keys.ts";
 import { peerId } from "../../../../lib/nodes/real/keys.ts";
 import type { JsonNote } from "../../../../lib/nodes/real/transaction.ts";
 import { toYaml } from "../../../../lib/nodes/real/yaml.ts";
 
-/** The genesis format of release 0.3.0. */
-const FORM = {
-  lengthBytes: 1,
-  timeBytes: 4,
-  root: "body_root",
-  isVersioned: true,
-  noteField: "locked_note_id",
-} as const;
+const genesisOf = (chain: string, startS: number, notes: JsonNote[]) =>
+  AUGUST_2026.genesis({ chain, startS, notes, providers: [], minStake: 1, pool: 0 });
 const SECRET = fromLittleEndian(Buffer.from("6c645cd4636d9c4c36a37a9aeabcaa33", "hex"));
 
 test("nomos-run derives the same public keys as the real node", () => {
   assert.equal(zkKey(SECRET).public, "2e03b2eff5a45478e7e79668d2a146cf2c5c7925bce927f2b1c67f2ab4fc0d26");
 });
 
+test("nomos-run derives the public key that the circuits for private notes fix for the secret 0", () => {
+  const fixed = 972202553888197888567329063379813321440011391652189983173398887118271398762n;
+  assert.equal(fromLittleEndian(Buffer.from(zkKey(0n, "nullifier").public, "hex")), fixed);
+});
+
 test("nomos-run hashes a genesis with one note as the real node does", () => {
   const notes = [{ value: 1_000_000, pk: zkKey(SECRET).public }];
-  const { tx, root } = genesisBlock(FORM, "nomos-run", 1_800_000_000, notes);
+  const { tx, root } = genesisOf("nomos-run", 1_800_000_000, notes);
   assert.equal(tx, "36607a7190a23057f70c994a13ba16bc273aa1ebc0cffda72f0844fa39e53fbd");
   assert.equal(root, "90240881aadc001876251f729f022d8fb985e0269204301f69ba38c7da9b20c5");
 });
@@ -49,8 +49,8 @@ test("nomos-run reproduces the genesis block of a recorded run with three real n
   ]);
   const recorded = parse(RECORDED, { customTags }).cryptarchia.genesis_block;
   const notes: JsonNote[] = recorded.transactions[0].mantle_tx.ops[0].payload.outputs;
-  const { document } = genesisBlock(FORM, "run-three-1797611974", 1_797_611_974, notes);
-  assert.deepEqual(parse(toYaml(document), { customTags }), recorded);
+  const { document } = genesisOf("run-three-1797611974", 1_797_611_974, notes);
+  assert.deepEqual(parse(toYaml(document as object), { customTags }), recorded);
 });
 
 test("nomos-run derives the same peer id as the real node", () => {

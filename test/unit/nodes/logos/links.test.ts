@@ -7,8 +7,8 @@ import { relayTasks } from "../../../../lib/deployers/managed/relays.ts";
 import type { Binding } from "../../../../lib/model/backend/binding.ts";
 import { CAPABILITIES, type Capability } from "../../../../lib/model/backend/capability.ts";
 import type { Json } from "../../../../lib/model/plan.ts";
-import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files/files.ts";
+import { dialectsOf } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
 import { peeringConfig } from "../../../../lib/nodes/logos/peering.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
@@ -61,9 +61,9 @@ test("a logos node discovers other peers and bypasses its relay unless it has th
   const ports = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 };
   const nodes = plan.topology.nodes.map(({ name, index }) => ({ name, host: `127.1.0.${index + 1}`, ...ports }));
   const binding: Binding = { runId: "links", chainStartMs: 1_800_000_000_000, nodes };
+  const [dialect] = dialectsOf("0.0.0") ?? [];
+  assert.ok(dialect);
   const found = (patch?: Json) => {
-    const [dialect] = dialectsOf("0.3.0") ?? [];
-    assert.ok(dialect);
     const [user] = filesOf(plan, binding, dialect, "validator-1", patch);
     const discovery = new Discovery(decodeUser(readYaml(String(user?.content))).network.backend);
     const direct = { address: "127.1.0.1", port: 18_082 };
@@ -74,5 +74,8 @@ test("a logos node discovers other peers and bypasses its relay unless it has th
     };
   };
   assert.deepEqual(found(), { goesAround: true, learns: 1 });
-  assert.deepEqual(found(peeringConfig(binding, "validator-1", ["validator-0"])), { goesAround: false, learns: 0 });
+  assert.deepEqual(found(peeringConfig(dialect, binding, "validator-1", ["validator-0"])), {
+    goesAround: false,
+    learns: 0,
+  });
 });

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
 import type { ValidationError } from "../../../../lib/model/validation-error.ts";
-import { dialectsOf, type MetricsForm } from "../../../../lib/nodes/logos/dialect.ts";
+import { type MetricsForm } from "../../../../lib/nodes/logos/dialect.ts";
+import { dialectsOf } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { releaseLimits } from "../../../../lib/nodes/logos/release-limits.ts";
 import { tracingOf } from "../../../../lib/nodes/real/tracing.ts";
 import { readEnvironment } from "../../../../lib/plan/environment.ts";
@@ -39,6 +40,12 @@ test("a program that can't push metrics causes only a warning if the plan needs 
     validationErrors: [],
     warnings: [`nodeKind: ${LACK}, so the run records none | To get the nodes' metrics, use release 0.2.1 or later.`],
   });
+});
+
+test("a plan with mining is refused for a release that can't mine", () => {
+  const mining = () => plain().chainWith({ mining: {} });
+  assert.match(limitsOf(mining(), "0.2.2", "variant").validationErrors.join(), /0\.2\.2 can't mine rewards/);
+  assert.deepEqual(limitsOf(mining(), "0.3.0", "variant").validationErrors, []);
 });
 
 test("each part of a plan that needs what the release lacks is refused", () => {

@@ -8,6 +8,7 @@ import type { NodeClient, Transport } from "../../../../lib/model/node/node-clie
 import { createLogosClient } from "../../../../lib/nodes/logos/api/client.ts";
 import { givingUp } from "../../../../lib/nodes/logos/api/request-forms.ts";
 import { logosOperations } from "../../../../lib/nodes/logos/transactions/acts.ts";
+import { OPEN_NOTES } from "../../../../lib/nodes/logos/transactions/open-notes.ts";
 import { replay } from "../../../support/doctor.ts";
 import { planOf } from "../../../support/recording.ts";
 
@@ -71,7 +72,7 @@ test("an unreadable line in a node's stream is reported as an unknown format", a
 });
 
 test("a run continues if the node can't parse an operation whose format varies between releases", async () => {
-  const operations = logosOperations(planOf({ validators: 1, executors: 0 }));
+  const operations = logosOperations(planOf({ validators: 1, executors: 0 }), OPEN_NOTES);
   const submitting = (opcode: number) => (client: NodeClient) => {
     const at = operations.at({ planned: { name: "validator-0" }, client } as RunningNode);
     const sealed = { body: { mantle_tx: { ops: [{ opcode }] } } } as unknown as Parameters<typeof at.submit>[0];

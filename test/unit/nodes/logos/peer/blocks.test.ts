@@ -99,17 +99,18 @@ function readerOf(bytes: Uint8Array, chunk: number): wire.MessageReader {
   return new wire.MessageReader({ read: async () => (at < bytes.length ? bytes.subarray(at, (at += chunk)) : null) });
 }
 
+const DOWNLOAD = wire.downloadMessages("bincode");
 const READS: readonly ((reader: wire.MessageReader) => Promise<unknown>)[] = [
   async (reader) => wire.topicsIn(await reader.delimited()),
-  async (reader) => wire.wantedIn(await reader.packed()),
-  async (reader) => wire.readResponse(await reader.packed()),
+  async (reader) => DOWNLOAD.wantedIn(await reader.packed()),
+  async (reader) => DOWNLOAD.readResponse(await reader.packed()),
   async (reader) => readBlock({ id: full.id, bytes: bytesToHex((await reader.packed()).subarray(12)) }),
 ];
 const MESSAGES = [
   wire.publication("topic", Buffer.from(block.bytes, "hex")),
-  wire.blocksRequest(block.id, [parent.id, full.id]),
-  wire.blockResponse(Buffer.from(full.bytes, "hex")),
-  wire.blockResponse(Buffer.from(full.bytes, "hex")),
+  DOWNLOAD.blocksRequest(block.id, [parent.id, full.id]),
+  DOWNLOAD.blockResponse(Buffer.from(full.bytes, "hex")),
+  DOWNLOAD.blockResponse(Buffer.from(full.bytes, "hex")),
 ];
 
 test("the message reader refuses every truncated message, and reads a whole one in chunks of any size", async () => {
