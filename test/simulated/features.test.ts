@@ -154,6 +154,19 @@ test('the Gherkin step "remains not pending … for 2 blocks" counts those block
   assert.ok(ran.events.some((event) => event.type === "chain.view" && event.height > 2));
 });
 
+test("in a feature that counts in LOGOS, a split takes several transactions, and its notes age before they are spendable", async () => {
+  const lines = (seconds: number) => [
+    ...TWO_WALLETS,
+    'I do a coin split for "RICH" of 7 UTXOs valued at 10 LOGOS tokens each',
+    'wallet "RICH" has exactly 9 outputs and 10000 LOGOS in 200 seconds',
+    `wallet "RICH" has 9 or more spendable outputs in ${seconds} seconds`,
+    'I record node "A" height as "SPLIT"',
+    'node "A" reaches 1000 blocks beyond recorded height "SPLIT" in 1 seconds',
+  ];
+  assert.match(failureIn(await run(lines(1))).seen, /0 available outputs with 0 LOGOS/);
+  assert.match(failureIn(await run(lines(300))).expected, /height 1,?0(0[5-9]|[1-9]\d)/);
+});
+
 test("a payment in a feature file spends the largest note first", async () => {
   const pay = 'I send 1 transactions of 100 LGO each from wallet "RICH" to wallet "POOR"';
   const split = 'I do a coin split for "RICH" of 1 UTXOs valued at 100 LGO tokens each';

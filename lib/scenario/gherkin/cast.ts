@@ -1,12 +1,15 @@
+import type { EpochPhases } from "../../model/node/chain-definition.ts";
 import { atSite } from "../../plan/call-site.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import type { JsonObject } from "../../plan/written.ts";
 import type { ScenarioBuilder } from "../builder/scenario.ts";
+import { UNITS_PER_LOGOS, unitOf } from "./money.ts";
 import type { Sentence } from "./parse.ts";
+import type { Action } from "./phrase.ts";
 import { type Given, wrongSentence } from "./sentence.ts";
 
-/** A node kind or backend that a Gherkin scenario requires. */
-export type Need = "logos" | "local" | "compose" | "k8s";
+/** A node kind, backend or part of a build that a Gherkin scenario requires. */
+export type Need = "logos" | "local" | "compose" | "k8s" | "eras" | "open-notes";
 
 /** The wallets that each `logos` node has, by the suffixes of their names in feature files. */
 export const NODE_WALLETS = { FUNDING: "wallet", VOUCHER_MASTER: "stakeWallet", BLEND_ZK: "blendWallet" } as const;
@@ -51,6 +54,14 @@ export class Cast {
   providers: Sited<number> | undefined;
   /** True if a Gherkin step needs the Blend mix network even if no node is a provider. */
   usesBlend = false;
+  readonly blend = { layers: 3, maxDelaySlots: 3 };
+  /** The notes of each node's own wallet, if a Gherkin step has set them. */
+  feeNotes: readonly number[] | undefined;
+  /** True if a Gherkin step gives a node a note to lock in its declaration. */
+  fundsBlendKey = false;
+  phases: Partial<EpochPhases> = {};
+  /** The first epoch of the last era, and that of the era before it. */
+  boundary: { readonly from: number; readonly to: number } | undefined;
   slotSeconds: Sited<number> | undefined;
   k: Sited<number> | undefined;
   readonly slotCoefficient = { numerator: 1, denominator: 10 };
@@ -77,15 +88,40 @@ export class Cast {
    * executing steps.
    */
   readonly timedRun = new Set<"topology" | "duration" | "run">();
+  /** The names under which heights, balances and blocks are recorded, each with its kind in front. */
+  readonly marks = new Set<string>();
+  /** The wallet for which each mining node claims its rewards. */
+  readonly miners = new Map<string, string>();
+  /** The settings of the nodes that claim their mined rewards by themselves. */
+  readonly autoClaims = new Map<string, { readonly account: number; readonly limit: number; readonly slots: number }>();
+  /** The work that later Gherkin steps need done as soon as a node has started for the first time. */
+  readonly afterStart: { readonly node: string; readonly action: Action }[] = [];
   hasGasRecord = false;
   drainsNodes = false;
+
+  /** True if the feature counts in LOGOS, as the node's features do since its notes are private. */
+  readonly inLogos: boolean;
 
   readonly #scenario: ScenarioBuilder;
   #sentence: Sentence | undefined;
   #isArgumentTaken = false;
 
-  constructor(scenario: ScenarioBuilder) {
+  constructor(scenario: ScenarioBuilder, inLogos: boolean) {
     this.#scenario = scenario;
+    this.inLogos = inLogos;
+  }
+
+  /** Converts an amount of the feature to the chain's smallest units. */
+  units(amount: number): number {
+    const units = this.inLogos ? amount * UNITS_PER_LOGOS : amount;
+    if (Number.isSafeInteger(units)) return units;
+    throw wrongSentence(`the amount ${amount} is too large to count exactly`, "Write a smaller one.");
+  }
+
+  /** Checks that an earlier Gherkin step has recorded something under this name. Returns its key in `marks`. */
+  mark(kind: string, name: string): string {
+    const names = [...this.marks].flatMap((key) => (key.startsWith(`${kind} `) ? key.slice(kind.length + 1) : []));
+    return `${kind} ${known(`recorded ${kind}`, name, names)}`;
   }
 
   /** The `file:line` of the Gherkin step that is being read. */
@@ -100,6 +136,9 @@ export class Cast {
   read<T>(sentence: Sentence, given: readonly Given[], read: () => T): T {
     this.#sentence = sentence;
     this.#isArgumentTaken = false;
+    if (this.inLogos && unitOf(sentence.text) === "LGO") {
+      throw wrongSentence("this sentence counts in LGO, but others of the file in LOGOS", "Use one unit in a file.");
+    }
     for (const { type, value } of given) this.#check(type, String(value));
     const result = read();
     if (this.#isArgumentTaken || (!sentence.table && sentence.docString === undefined)) return result;

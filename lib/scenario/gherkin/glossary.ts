@@ -16,8 +16,11 @@ import { PLACEHOLDER, type Sentence } from "./parse.ts";
 import { checkExact, type Phrase } from "./phrase.ts";
 import { CHAIN_PHRASES } from "./phrases/chain.ts";
 import { CYCLE_PHRASES } from "./phrases/cycles.ts";
+import { DIAGNOSTIC_PHRASES } from "./phrases/diagnostics.ts";
+import { ERA_PHRASES } from "./phrases/eras.ts";
 import { FEE_PHRASES } from "./phrases/fees.ts";
 import { FUNDING_PHRASES } from "./phrases/funding.ts";
+import { MINING_PHRASES } from "./phrases/mining.ts";
 import { NODE_PHRASES } from "./phrases/nodes.ts";
 import { PAYMENT_PHRASES } from "./phrases/payments.ts";
 import { PROVIDER_PHRASES } from "./phrases/providers.ts";
@@ -39,6 +42,9 @@ export const PHRASES: Readonly<Record<string, readonly Phrase[]>> = {
   "Funding by a node": FUNDING_PHRASES,
   Fees: FEE_PHRASES,
   Blend: PROVIDER_PHRASES,
+  Mining: MINING_PHRASES,
+  Eras: ERA_PHRASES,
+  Diagnostics: DIAGNOSTIC_PHRASES,
   "Timed runs": TIMED_RUN_PHRASES,
   "Phrases that skip their scenario": UNSUPPORTED_PHRASES,
 };
@@ -72,6 +78,7 @@ export class Glossary {
       const unquoted = (text: string) => text.slice(1, -1).replace(/\\(["'])/g, "$1");
       this.#registry.defineParameterType(new ParameterType(name, QUOTED, String, unquoted, false, false));
     }
+    this.#registry.defineParameterType(new ParameterType("amount", /-?\d+/, Number, Number, false, false));
     const compiled = (phrase: Phrase) => {
       try {
         return { phrase, expression: new CucumberExpression(phrase.text, this.#registry) };
@@ -130,7 +137,8 @@ export class Glossary {
   adviceFor({ text, table, docString }: Sentence): Pick<Problem, "hint" | "toPaste"> {
     const [generated] = new CucumberExpressionGenerator(() => this.#registry.parameterTypes).generateExpressions(text);
     const source = generated?.source ?? text;
-    const plain = (phrase: string) => phrase.replace(new RegExp(`\\{(${NAMES.join("|")})\\}`, "g"), "{string}");
+    const plain = (phrase: string) =>
+      phrase.replace(new RegExp(`\\{(${NAMES.join("|")})\\}`, "g"), "{string}").replaceAll("{amount}", "{int}");
     const known = new Map(this.#groups.flat().map(({ phrase }) => [plain(phrase.text), phrase.text]));
     const values = (generated?.parameterInfos ?? []).map(({ name, count }) =>
       name === "string" ? `text${count}: string` : `${name}${count}: number`,
@@ -180,7 +188,10 @@ function ownPhrase(text: string, written: Phrases[string], home: string): Phrase
       for (const one of given) if (typeof one.value === "number") checkExact(one.text);
       const { table, docString } = cast.takeArgument();
       const last = [...(table ? [featureTable(table)] : []), ...(docString === undefined ? [] : [docString])];
-      const values = [...given.map(({ value }) => value), ...last] as never[];
+      const values = [
+        ...given.map(({ type, value }) => (type === "amount" ? cast.units(Number(value)) : value)),
+        ...last,
+      ] as never[];
       if (plan) {
         cast.build((scenario) => {
           const result = plan(scenario, ...values);

@@ -1,3 +1,5 @@
+import { sumBy } from "../../core/statistics/sum.ts";
+import { DEFAULT_STAKE } from "../../plan/bounds.ts";
 import { atSite } from "../../plan/call-site.ts";
 import type { ScenarioBuilder } from "../builder/scenario.ts";
 import type { Cast, Notes, Sited } from "./cast.ts";
@@ -16,6 +18,8 @@ const STEPS_LIMIT = "6h";
 /** The values of the notes that each node has in the node's own tests: one for fees, and one as its stake. */
 const FEE_NOTE = 10_000;
 const LEADER_NOTE = 100_000;
+/** The wallets of real nodes may hold this many units for each unit of stake. */
+const WALLET_UNITS_PER_STAKE = 10_000_000;
 
 /** Adds the nodes, Blend providers and wallets that the Gherkin steps have named. */
 export function setNetwork(scenario: ScenarioBuilder, cast: Cast): void {
@@ -32,7 +36,7 @@ export function setNetwork(scenario: ScenarioBuilder, cast: Cast): void {
   const providers = hasSteps ? providersOf(cast) : (cast.providers?.value ?? 0);
   if (providers > 0 || cast.usesBlend) {
     // If no line of the feature set the providers, Blend is only a default, which nodes without Blend ignore.
-    atSite(cast.providers?.at, () => scenario.chainWith({ blend: { providers, layers: 3, maxDelaySlots: 3 } }));
+    atSite(cast.providers?.at, () => scenario.chainWith({ blend: { providers, ...cast.blend } }));
   }
   const add = (name: string, { value: notes, at }: Sited<Notes>) =>
     atSite(at, () => scenario.wallet(name, notes.count > 0 && notes.value > 0 ? { notes } : {}));
@@ -47,13 +51,25 @@ function setCluster(scenario: ScenarioBuilder, cast: Cast): void {
   const topology = scenario.topology();
   atSite(undefined, () => {
     topology.slotDuration("1s").securityParam(20).activeSlotCoeff(0.1);
+    const stake = stakeFor(cast, capacity);
+    if (stake > DEFAULT_STAKE) for (let index = 0; index < capacity; index++) topology.stake(index, stake);
     // In the node's own tests, nodes beyond the declared cluster capacity have no stake, so give them the minimum.
     for (let index = capacity; index < cast.nodes.length; index++) topology.stake(index, 1);
     // Our Blend providers lock their stake. So if a step drains a node, give the node's wallet an extra note as large
     // as the stake.
-    scenario.nodeWallets(cast.drainsNodes ? [FEE_NOTE, LEADER_NOTE] : [FEE_NOTE]).withRunDuration(STEPS_LIMIT);
+    const notes = [
+      ...(cast.feeNotes ?? [cast.units(FEE_NOTE)]),
+      ...(cast.drainsNodes ? [cast.units(LEADER_NOTE)] : []),
+    ];
+    scenario.nodeWallets(notes).withRunDuration(STEPS_LIMIT);
   });
   atSite(cast.capacity?.at, () => topology.validators(Math.max(capacity, cast.nodes.length)).startedBySteps());
+}
+
+/** Returns the stake that each node needs, so that the wallets' notes hardly ever win the lottery. */
+function stakeFor({ accounts, sponsor }: Cast, nodes: number): number {
+  const units = sumBy([...accounts.values(), ...(sponsor ? [sponsor] : [])], ({ value }) => value.count * value.value);
+  return Math.ceil(units / WALLET_UNITS_PER_STAKE / Math.max(1, nodes));
 }
 
 /** Returns the number of nodes, counted from the first, that the genesis declares as Blend providers. */

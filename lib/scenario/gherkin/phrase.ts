@@ -24,6 +24,8 @@ export interface Phrase {
 /** The values of a Gherkin step's parameters while the scenario is planned. */
 interface Written {
   int: number;
+  /** An amount of money, converted to the chain's smallest units. */
+  amount: number;
   string: string;
   node: string;
   wallet: string;
@@ -48,7 +50,7 @@ export function planning<const Text extends string>(
   text: Text,
   read: (cast: Cast, ...values: Values<Text, Written>) => Action | void,
 ): Phrase {
-  return { text, read: (cast, given) => read(cast, ...(written(given) as Values<Text, Written>)) ?? undefined };
+  return { text, read: (cast, given) => read(cast, ...(written(cast, given) as Values<Text, Written>)) ?? undefined };
 }
 
 /** Defines a Gherkin step that only acts on the network. */
@@ -58,8 +60,8 @@ export function acting<const Text extends string>(
 ): Phrase {
   return {
     text,
-    read(_, given) {
-      written(given);
+    read(cast, given) {
+      written(cast, given);
       return (stage) => act(stage, ...(given.map((one) => stage.find(one)) as Values<Text, Found>));
     },
   };
@@ -99,8 +101,10 @@ export function checkExact(text: string): void {
   throw wrongSentence(`${text} has too many digits and would be rounded`, hint);
 }
 
-function written(given: readonly Given[]): unknown[] {
-  return given.map(({ value, text }) =>
-    typeof value === "number" ? whole("each number of this sentence", text) : value,
-  );
+function written(cast: Cast, given: readonly Given[]): unknown[] {
+  return given.map(({ type, value, text }) => {
+    if (typeof value !== "number") return value;
+    const number = whole("each number of this sentence", text);
+    return type === "amount" ? cast.units(number) : number;
+  });
 }

@@ -7,6 +7,7 @@ import { RefusedPlan, refusedPlan } from "../../plan/written.ts";
 import { type ScenarioBuilder, scenarioOfFile } from "../builder/scenario.ts";
 import { Cast } from "./cast.ts";
 import type { Glossary } from "./glossary.ts";
+import { unitOf } from "./money.ts";
 import { setNetwork } from "./network.ts";
 import { type Feature, type FeatureScenario, parseFeature, type Sentence } from "./parse.ts";
 import type { Action } from "./phrase.ts";
@@ -28,11 +29,13 @@ export function featurePlans(file: string, text: string, glossary: Glossary): Re
   const problems = unreadParts(file, feature, glossary);
   if (problems.length > 0) throw new RefusedPlan("the feature file", problems);
   const plans = new Map<string, WrittenPlan>();
+  // Tables name no unit, so the whole file decides which one they mean.
+  const inLogos = feature.scenarios.some(({ sentences }) => sentences.some(({ text }) => unitOf(text) === "LOGOS"));
   for (const scenario of feature.scenarios) {
     const stem = nameOf(scenario.title);
     let name = stem;
     for (let count = 2; plans.has(name) || name === "default"; count++) name = `${stem}-${count}`;
-    plans.set(name, marked(planOf(name, `${file}:${scenario.line}`, scenario, glossary), scenario));
+    plans.set(name, marked(planOf(name, `${file}:${scenario.line}`, scenario, glossary, inLogos), scenario));
   }
   return plans;
 }
@@ -89,13 +92,19 @@ function nameOf(title: string): string {
   return words.join("-").slice(0, LONGEST_NAME).replace(/-$/, "");
 }
 
-function planOf(name: string, at: string, scenario: FeatureScenario, glossary: Glossary): WrittenPlan {
+function planOf(
+  name: string,
+  at: string,
+  scenario: FeatureScenario,
+  glossary: Glossary,
+  inLogos: boolean,
+): WrittenPlan {
   const builder = atSite(at, () => scenarioOfFile(name));
   const matched = scenario.sentences.map((sentence) => ({ sentence, matches: glossary.matches(sentence.text) }));
   const reason = matched.map(({ matches }) => matches[0]?.phrase.skips).find((skips) => skips !== undefined);
   if (reason !== undefined) return skipped(builder, reason, at);
 
-  const cast = new Cast(builder);
+  const cast = new Cast(builder, inLogos);
   const problems: Problem[] = [];
   const actions = new Map<Sentence, Action | undefined>();
   for (const { sentence, matches } of matched) {
@@ -126,7 +135,8 @@ function planOf(name: string, at: string, scenario: FeatureScenario, glossary: G
     // Add no requirements to an invalid scenario, so that it is reported on every kind of node instead of being
     // skipped.
     for (const need of problems.length === 0 ? cast.needs : []) {
-      builder.needs(need === "logos" ? { nodeKind: need } : { backend: need });
+      if (need === "eras" || need === "open-notes") builder.needs(need);
+      else builder.needs(need === "logos" ? { nodeKind: need } : { backend: need });
     }
     if (acts) builder.steps((steps) => perform(new Stage(steps, cast), actions));
     return builder.build();

@@ -1,4 +1,6 @@
 import { must } from "../../core/errors.ts";
+import type { SeenBlock } from "../../model/feed.ts";
+import type { GasPrices } from "../../model/node/node-services.ts";
 import { wrongUse } from "../../workloads/steps/failure.ts";
 import type { StepNode } from "../../workloads/steps/nodes/step-node.ts";
 import type { Sight } from "../../workloads/steps/sight.ts";
@@ -42,9 +44,13 @@ export class Stage {
   readonly transactions = new Map<string, KnownTransaction>();
   /** For each transaction that a node should refuse, the node's reason, or null if it didn't refuse. */
   readonly refusals = new Map<KnownTransaction, string | null>();
-  /** The fee reserve in percent, for each transaction that was funded with one. */
-  readonly reserves = new Map<KnownTransaction, number>();
+  /** For each transaction that was funded with a fee reserve, that reserve and the prices of the time. */
+  readonly reserves = new Map<KnownTransaction, { readonly percent: number; readonly prices: GasPrices }>();
   readonly snapshots = new Map<string, Snapshot>();
+  /** The heights and balances that Gherkin steps have recorded. */
+  readonly marks = new Map<string, number>();
+  /** A block that was final before the boundary of an era. */
+  captured: SeenBlock | undefined;
   gasRecords: readonly GasRecord[] = [];
   readonly #sent = new Map<StepWallet, KnownTransaction[]>();
 
@@ -58,6 +64,7 @@ export class Stage {
   /** Returns the node, wallet or other value that a parameter of a Gherkin step stands for. */
   find({ type, value }: Given): unknown {
     if (type === "node") return this.node(String(value));
+    if (type === "amount") return this.cast.units(Number(value));
     if (type === "wallet") return this.holder(String(value));
     return type === "transaction" ? this.transaction(String(value)) : value;
   }

@@ -1,3 +1,4 @@
+import { must } from "../../../core/errors.ts";
 import type { StepNode } from "../../../workloads/steps/nodes/step-node.ts";
 import { acting, type Phrase, planning } from "../phrase.ts";
 import { within, wrongSentence } from "../sentence.ts";
@@ -6,6 +7,17 @@ import type { Stage } from "../stage.ts";
 export const CHAIN_PHRASES: readonly Phrase[] = [
   acting("node {node} is at height {int} in {int} seconds", reachHeight),
   acting("node {node} alone reaches height {int} in {int} seconds", reachHeight),
+  planning("I record node {node} height as {string}", (cast, node, name) => {
+    cast.marks.add(`height ${name}`);
+    return async (stage) => stage.marks.set(`height ${name}`, stage.node(node).chain().height);
+  }),
+  planning(
+    "node {node} reaches {int} blocks beyond recorded height {string} in {int} seconds",
+    (cast, node, blocks, name, seconds) => {
+      const mark = cast.mark("height", name);
+      return (stage) => reachHeight(stage, stage.node(node), must(stage.marks.get(mark), mark) + blocks, seconds);
+    },
+  ),
   acting("all nodes converged to within {int} blocks in {int} seconds", (stage, blocks, seconds) =>
     converge(stage, 0, blocks, seconds),
   ),

@@ -3,6 +3,7 @@ import type { Cast } from "../cast.ts";
 import { type Action, type Phrase, planning } from "../phrase.ts";
 import { within, wrongSentence } from "../sentence.ts";
 import type { Holder, Stage } from "../stage.ts";
+import { PRIVATE_OUTPUTS } from "./payments.ts";
 
 /** The time that the transactions of one round get to be included, in seconds. */
 const ROUND_SECONDS = 600;
@@ -13,16 +14,16 @@ type Round = (from: Holder, all: readonly Holder[]) => readonly (readonly { to: 
 
 export const CYCLE_PHRASES: readonly Phrase[] = [
   planning(
-    "I perform continuous transactions on user wallets with {int} coin split outputs of {int} LGO, {int} transactions of {int} LGO each for {int} cycles with {int} epochs headroom",
+    "I perform continuous transactions on user wallets with {int} coin split outputs of {amount} LGO,/LOGOS, {int} transactions of {amount} LGO/LOGOS each for {int} cycles with {int} epochs headroom",
     roundRobin,
   ),
   planning(
-    "I perform continuous transactions on user wallets with {int} coin split outputs of {int} LGO, {int} transactions of {int} LGO each for {int} cycles and timeout of {int} seconds with {int} epochs headroom",
+    "I perform continuous transactions on user wallets with {int} coin split outputs of {amount} LGO,/LOGOS, {int} transactions of {amount} LGO/LOGOS each for {int} cycles and timeout of {int} seconds with {int} epochs headroom",
     (cast, outputs, value, count, amount, cycles, seconds, headroom) =>
       limited(roundRobin(cast, outputs, value, count, amount, cycles, headroom), seconds),
   ),
   planning(
-    "I perform {int} stress continuous cycles with {int} transactions of {int} LGO to the next user wallet with {int} epochs headroom",
+    "I perform {int} stress continuous cycles with {int} transactions of {amount} LGO/LOGOS to the next user wallet with {int} epochs headroom",
     (cast, cycles, count, amount, headroom) =>
       repeated(cast, cycles, headroom, [
         (from, all) => times(count, () => [{ to: all[(all.indexOf(from) + 1) % all.length] as Holder, amount }]),
@@ -39,8 +40,14 @@ function roundRobin(
   cast: Cast,
   ...[outputs, value, count, amount, cycles, headroom]: [number, number, number, number, number, number]
 ): Action {
+  const most = cast.inLogos ? PRIVATE_OUTPUTS : Math.max(1, outputs);
   return repeated(cast, cycles, headroom, [
-    (from) => [times(outputs, () => ({ to: from, amount: value }))],
+    // Each part gets a round of its own, because it may need the change of the part before.
+    ...times(
+      Math.ceil(outputs / most),
+      (part): Round =>
+        (from) => [times(Math.min(most, outputs - part * most), () => ({ to: from, amount: value }))],
+    ),
     (from, all) => {
       const others = all.filter((holder) => holder !== from);
       return times(count, (index) => [{ to: others[index % others.length] as Holder, amount }]);

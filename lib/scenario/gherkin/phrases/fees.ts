@@ -1,3 +1,4 @@
+import { must } from "../../../core/errors.ts";
 import type { StepNode } from "../../../workloads/steps/nodes/step-node.ts";
 import type { Fee } from "../../../workloads/steps/wallets/funding.ts";
 import type { StepTransaction } from "../../../workloads/steps/wallets/transaction.ts";
@@ -28,13 +29,17 @@ export const FEE_PHRASES: readonly Phrase[] = onLogos(
     "I submit an exactly funded self-transfer from wallet {wallet} via node {node} as {alias}",
     async (stage, holder, via, alias) => (await selfTransfer(stage, holder, via, alias, "exact")).submit(),
   ),
-  acting(
-    "I submit a self-transfer underfunded by {int} LGO from wallet {wallet} via node {node} as {alias}",
-    async (stage, shortBy, holder, via, alias) =>
-      (await selfTransfer(stage, holder, via, alias, shortBy > 0 ? { shortBy } : "exact")).submit(),
+  planning(
+    "I submit a self-transfer underfunded by {int} LGO/unit/units from wallet {wallet} via node {node} as {alias}",
+    (cast, shortBy, from, via, alias) => {
+      // Only a node's wallet can prove a transfer of private notes, and it proves none whose fee is too low.
+      if (shortBy > 0) cast.needs.add("open-notes");
+      const fee = shortBy > 0 ? { shortBy } : "exact";
+      return async (stage) => (await selfTransfer(stage, stage.holder(from), stage.node(via), alias, fee)).submit();
+    },
   ),
   acting(
-    "I prepare a self-transfer with a {int} LGO tip from wallet {wallet} via node {node} as {alias}",
+    "I prepare a self-transfer with a {amount} LGO/LOGOS tip from wallet {wallet} via node {node} as {alias}",
     async (stage, tip, holder, via, alias) => {
       const { minFee } = await selfTransfer(stage, holder, via, alias, "exact");
       await selfTransfer(stage, holder, via, alias, minFee + tip);
@@ -43,15 +48,16 @@ export const FEE_PHRASES: readonly Phrase[] = onLogos(
   acting(
     "I prepare a wallet-funded self-transfer with a {int}% priority fee reserve from wallet {wallet} via node {node} as {alias}",
     async ({ steps, transactions, reserves }, reservePercent, { wallet }, node, alias) => {
+      const prices = await node.gasPrices();
       const transaction = await node.fundPayment(wallet, 1, { from: wallet, reservePercent, submit: false });
       const { fee, minFee } = transaction;
       steps.expect(fee, "the funded fee").toBe(minFee + Math.ceil((minFee * reservePercent) / 100));
       transactions.set(alias, transaction);
-      reserves.set(transaction, reservePercent);
+      reserves.set(transaction, { percent: reservePercent, prices });
     },
   ),
   acting(
-    "transaction {transaction} prepared with a {int} LGO tip remains funded with a smaller tip at current prices on node {node}",
+    "transaction {transaction} prepared with a {amount} LGO/LOGOS tip remains funded with a smaller tip at current prices on node {node}",
     async (stage, transaction, tip, on) => {
       const signed = stage.signed(transaction);
       const left = signed.fee - (await signed.minFeeNow({ on }));
@@ -64,11 +70,32 @@ export const FEE_PHRASES: readonly Phrase[] = onLogos(
     async (stage, transaction, percent, on) => {
       const { expect } = stage.steps;
       const signed = stage.signed(transaction);
-      expect(stage.reserves.get(signed), "the percentage that it was prepared with").toBe(percent);
+      expect(stage.reserves.get(signed)?.percent, "the percentage that it was prepared with").toBe(percent);
       const left = signed.fee - (await signed.minFeeNow({ on }));
       expect(left, "the reserve that is left").toBeGreaterThanOrEqual(0);
       expect(left, "the reserve that is left").toBeLessThan(signed.fee - signed.minFee);
     },
+  ),
+  planning(
+    "transaction {transaction} prepared with a {int}% priority fee reserve remains funded at current prices and at the peak recorded storage price on node {node}",
+    (cast, alias, percent, node) =>
+      ofRecords(cast, async (stage, records) => {
+        const { expect } = stage.steps;
+        const signed = stage.signed(stage.transaction(alias));
+        const reserve = stage.reserves.get(signed);
+        expect(reserve?.percent, "the percentage that it was prepared with").toBe(percent);
+        const on = stage.node(node);
+        const [feeNow, now] = await Promise.all([signed.minFeeNow({ on }), on.gasPrices()]);
+        expect(feeNow, "its least fee now").toBeLessThanOrEqual(signed.fee);
+        // The transaction's size follows from the rise of its fee, if only the price of storage has changed.
+        const { execution, storage } = must(reserve, "the reserve").prices;
+        expect(now.execution, "the price of execution").toBe(execution);
+        expect(now.storage, "the price of storage").toBeGreaterThan(storage);
+        const bytes = (feeNow - signed.minFee) / (now.storage - storage);
+        const peak = signed.minFee + bytes * (Math.max(...records.map((record) => record.storage)) - storage);
+        expect(peak, "its least fee at the peak").toBeGreaterThan(signed.minFee);
+        expect(peak, "its least fee at the peak").toBeLessThanOrEqual(signed.fee);
+      }),
   ),
   planning(
     "wallet {wallet} is debited exactly the fee of transaction {transaction} in {int} seconds",
@@ -130,7 +157,7 @@ async function selfTransfer(
   return transaction;
 }
 
-function ofRecords(cast: Cast, check: (stage: Stage, records: readonly GasRecord[]) => void): Action {
+function ofRecords(cast: Cast, check: (stage: Stage, records: readonly GasRecord[]) => unknown): Action {
   if (cast.hasGasRecord) return async (stage) => check(stage, stage.gasRecords);
   throw wrongSentence(
     "no gas prices have been recorded",

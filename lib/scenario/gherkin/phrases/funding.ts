@@ -4,6 +4,7 @@ import type { Recipient, StepWallet } from "../../../workloads/steps/wallets/wal
 import type { Cast } from "../cast.ts";
 import { acting, onLogos, type Phrase, planning, whole } from "../phrase.ts";
 import { within, wrongSentence } from "../sentence.ts";
+import { READY_SECONDS, type Stage } from "../stage.ts";
 
 /** The default funding options, as in the node's own tests: no fee reserve, and no wait for a free note. */
 const AT_ONCE = { reservePercent: 0, ...within(0) };
@@ -12,12 +13,12 @@ const MOST_PAYMENTS = 100_000;
 
 export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
   acting(
-    "I fund a transaction paying {int} LGO from node {node} wallet to wallet {wallet} as {alias}",
+    "I fund a transaction paying {amount} LGO/LOGOS from node {node} wallet to wallet {wallet} as {alias}",
     async ({ transactions }, amount, node, to, alias) =>
       transactions.set(alias, await node.fundPayment(to.wallet, amount, AT_ONCE)),
   ),
   planning(
-    "I fund {int} transactions paying {int} LGO from node {node} wallet to wallet {wallet} waiting {int} seconds each as prefix {string}",
+    "I fund {int} transactions paying {amount} LGO/LOGOS from node {node} wallet to wallet {wallet} waiting {int} seconds each as prefix {string}",
     (cast, count, amount, name, to, seconds, prefix) => {
       const aliases = numbered(cast, prefix, count);
       return async (stage) => {
@@ -31,7 +32,7 @@ export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
     },
   ),
   planning(
-    "I fund {int} transactions paying {int} LGO from node {node} wallet to wallet {wallet} retrying every {int} seconds for {int} seconds each as prefix {string}",
+    "I fund {int} transactions paying {amount} LGO/LOGOS from node {node} wallet to wallet {wallet} retrying every {int} seconds for {int} seconds each as prefix {string}",
     // The pause that the Gherkin step specifies is ignored. The step retries at the usual polling interval.
     (cast, count, amount, node, to, _pause, seconds, prefix) => {
       const aliases = numbered(cast, prefix, count);
@@ -54,7 +55,7 @@ export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
     const rows = cast
       .table(["amount", "funding_wallets", "recipient_wallet", "node", "alias"], ["alias"])
       .map((row) => ({
-        amount: whole("amount", row.amount),
+        amount: cast.units(whole("amount", row.amount)),
         from: row.funding_wallets.split(",").map((name) => cast.userWallet(name.trim())),
         to: cast.userWallet(row.recipient_wallet),
         node: cast.node(row.node),
@@ -65,7 +66,7 @@ export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
     return async (stage) => {
       const fund = async ({ amount, from, to, node, alias }: (typeof rows)[number]) => {
         const payers = from.map((name) => stage.wallet(name));
-        const transaction = await transferFunds(stage.node(node), payers, stage.wallet(to), amount);
+        const transaction = await transferFunds(stage, stage.node(node), payers, stage.wallet(to), amount);
         stage.transactions.set(alias, transaction);
         return transaction.id;
       };
@@ -84,11 +85,15 @@ function numbered({ aliases }: Cast, prefix: string, count: number): readonly st
 
 /** Lets a node build, prove and submit a payment. The first payer gets the change. */
 export async function transferFunds(
+  stage: Stage,
   node: StepNode,
   from: readonly StepWallet[],
   to: Recipient,
   amount: number,
 ): Promise<KnownTransaction> {
+  // Nodes with private notes have no such route. Their wallet funds and proves the payment, and the run submits it.
+  if (stage.cast.inLogos)
+    return await node.fundPayment(to, amount, { from, reservePercent: 0, ...within(READY_SECONDS) });
   const { hash } = await node.post<{ hash: string }>("/wallet/transactions/transfer-funds", {
     tip: null,
     change_public_key: from[0]?.key,

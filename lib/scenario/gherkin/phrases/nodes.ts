@@ -1,8 +1,11 @@
 import { must } from "../../../core/errors.ts";
 import { type Cast, known, NODE_WALLETS } from "../cast.ts";
+import { accountName } from "../network.ts";
 import { type Action, acting, type Phrase, planning, whole } from "../phrase.ts";
 import { within, wrongSentence } from "../sentence.ts";
 import type { Stage } from "../stage.ts";
+
+export const WALLET_COLUMNS = ["node_name", "account_index", "wallet_name", "connected_to"] as const;
 
 export const NODE_PHRASES: readonly Phrase[] = [
   planning("I start node {string}", (cast, name) => start(cast, name, [])),
@@ -81,11 +84,21 @@ function start(cast: Cast, name: string, peerNames: readonly string[], waits = t
     const peers = peerNames.map((peer) => stage.node(peer));
     if (from) await node.restore(must(stage.snapshots.get(from.snapshot), "the snapshot").of(stage.node(from.node)));
     const sources = downloads && peers.length > 0 && { downloadFrom: peers };
-    await node.start({ peers, ...sources, ...(!isNew && patch && { patch: patch.value }) });
+    const changes = { ...(!isNew && patch?.value), ...autoClaimOf(stage, name) };
+    await node.start({ peers, ...sources, ...(Object.keys(changes).length > 0 && { patch: changes }) });
     // Other nodes download the chain from a node that has no peers, so always wait for such a node to be online.
-    if (!waits || (peers.length > 0 && onlineSeconds === undefined)) return;
-    await stage.steps.expect(node).toBeOnline(onlineSeconds === undefined ? {} : within(onlineSeconds));
+    if (waits && (peers.length === 0 || onlineSeconds !== undefined)) {
+      await stage.steps.expect(node).toBeOnline(onlineSeconds === undefined ? {} : within(onlineSeconds));
+    }
+    for (const early of isNew ? cast.afterStart : []) if (early.node === name) await early.action(stage);
   };
+}
+
+function autoClaimOf(stage: Stage, node: string): object {
+  const claims = stage.cast.autoClaims.get(node);
+  if (!claims) return {};
+  const targets = [{ public_key: stage.planned(accountName(stage.cast, claims.account)).key, threshold: claims.limit }];
+  return { pow: { auto_claim: { targets, tick: { unit: "slots", value: claims.slots } } } };
 }
 
 function checkStart({ capacity, members, starts }: Cast, name: string, isNew: boolean): void {
@@ -115,11 +128,11 @@ function timed(action: Action, least: number, most: number): Action {
 }
 
 /** Starts each node of a table after its peers. */
-function startTable(cast: Cast, waits: boolean): Action {
-  const rows = cast.table(
-    ["node_name", "account_index", "wallet_name", "connected_to"],
-    ["account_index", "wallet_name"],
-  );
+export function startTable(
+  cast: Cast,
+  waits: boolean,
+  rows = cast.table(WALLET_COLUMNS, ["account_index", "wallet_name"]),
+): Action {
   const waiting = Map.groupBy(rows, (row) => row.node_name);
   const peersOf = (name: string) => [...new Set(waiting.get(name)?.flatMap((row) => row.connected_to || []))];
   for (const { node_name: node, account_index, wallet_name, connected_to } of rows) {

@@ -2,6 +2,7 @@ import { must } from "../../../core/errors.ts";
 import { total } from "../../../workloads/steps/wallets/funding.ts";
 import type { KnownTransaction } from "../../../workloads/steps/wallets/transaction.ts";
 import type { Recipient } from "../../../workloads/steps/wallets/wallet.ts";
+import { moneyText } from "../money.ts";
 import { acting, onLogos, type Phrase, planning } from "../phrase.ts";
 import { within, wrongSentence } from "../sentence.ts";
 import type { Holder, Stage } from "../stage.ts";
@@ -9,31 +10,33 @@ import { transferFunds } from "./funding.ts";
 
 /** One more than the maximum number of outputs in a transaction. A step that asks for this many is rejected. */
 const TOO_MANY = 256;
+/** A transfer of private notes has eight outputs, two of which are the change of the sender and of a fee payer. */
+export const PRIVATE_OUTPUTS = 6;
 /** The time limit, in seconds, for including the transactions that empty a wallet. */
 const DRAIN_SECONDS = 600;
 
 export const PAYMENT_PHRASES: readonly Phrase[] = [
   acting(
-    "I send {int} transactions of {int} LGO each from wallet {wallet} to wallet {recipient}",
+    "I send {int} transactions of {amount} LGO/LOGOS each from wallet {wallet} to wallet {recipient}",
     async (stage, count, amount, from, to) => {
       for (let i = 0; i < count; i++) await send(stage, from, stage.recipient(to), 1, amount);
     },
   ),
   acting(
-    "I send one transaction with {int} outputs of {int} LGO each from wallet {wallet} to wallet {recipient}",
+    "I send one transaction with {int} outputs of {amount} LGO/LOGOS each from wallet {wallet} to wallet {recipient}",
     (stage, count, amount, from, to) => send(stage, from, stage.recipient(to), count, amount),
   ),
   acting(
-    "I do a coin split for {wallet} of {int} UTXOs valued at {int} LGO tokens each",
-    (stage, holder, count, amount) => send(stage, holder, holder.wallet, count, amount),
+    "I do a coin split for {wallet} of {int} UTXOs valued at {amount} LGO/LOGOS tokens each",
+    (stage, holder, count, amount) => sendInParts(stage, holder, holder.wallet, count, amount),
   ),
   planning(
-    "I perform {int} coin split transactions for each user wallet with {int} outputs of {int} LGO each",
+    "I perform {int} coin split transactions for each user wallet with {int} outputs of {amount} LGO/LOGOS each",
     (cast, splits, count, amount) => {
       const names = cast.userWallets(2);
       return async (stage) => {
         for (const holder of names.map((name) => stage.holder(name))) {
-          for (let i = 0; i < splits; i++) await send(stage, holder, holder.wallet, count, amount);
+          for (let i = 0; i < splits; i++) await sendInParts(stage, holder, holder.wallet, count, amount);
         }
       };
     },
@@ -54,9 +57,9 @@ export const PAYMENT_PHRASES: readonly Phrase[] = [
       };
     }),
     acting(
-      "wallet {wallet} sends {int} notes of {int} LGO to node {node} funding wallet as {alias}",
+      "wallet {wallet} sends {int} notes of {amount} LGO/LOGOS to node {node} funding wallet as {alias}",
       async (stage, from, count, amount, node, alias) => {
-        stage.transactions.set(alias, await send(stage, from, node.wallet, count, amount));
+        stage.transactions.set(alias, await sendInParts(stage, from, node.wallet, count, amount));
       },
     ),
   ),
@@ -74,12 +77,27 @@ export async function send(
 ): Promise<KnownTransaction> {
   const before = from.sent.length;
   if (from.isOwn && count > 0) {
-    for (let i = 0; i < count; i++) from.sent.push(await transferFunds(from.home, [from.wallet], to, amount));
+    for (let i = 0; i < count; i++) from.sent.push(await transferFunds(stage, from.home, [from.wallet], to, amount));
   } else {
     const outputs = Array.from({ length: Math.min(count, TOO_MANY) }, () => ({ to, amount }));
     from.sent.push(await from.wallet.pay(outputs, await stage.terms(from)));
   }
   return from.sent[before] as KnownTransaction;
+}
+
+/** Pays `count` outputs in as many transactions as the feature's nodes need. Returns the last one. */
+export async function sendInParts(
+  stage: Stage,
+  from: Holder,
+  to: Recipient,
+  count: number,
+  amount: number,
+): Promise<KnownTransaction> {
+  let left = count;
+  for (; stage.cast.inLogos && left > PRIVATE_OUTPUTS; left -= PRIVATE_OUTPUTS) {
+    await send(stage, from, to, PRIVATE_OUTPUTS, amount);
+  }
+  return await send(stage, from, to, left, amount);
 }
 
 /** Sends a wallet's free notes to `to`, and waits for inclusion. Skips notes that can't cover their fee. */
@@ -94,7 +112,7 @@ async function drain(stage: Stage, holder: Holder, to: Recipient): Promise<void>
     const fee = hasFees ? (await wallet.prepare.sweep(to, { via, spend, fee: 0 })).minFee : 0;
     if (fee < total(spend)) sweeps.push(await wallet.sweep(to, { via, spend, fee }));
   }
-  if (sweeps.length === 0) return record(`the LGO that stay with ${holder.name}`, total(notes));
+  if (sweeps.length === 0) return record(`the rest of ${holder.name}`, moneyText(stage.cast, total(notes)));
   holder.sent.push(...sweeps);
   await expect(sweeps).toBeIncluded({ on: via, ...within(DRAIN_SECONDS) });
 }

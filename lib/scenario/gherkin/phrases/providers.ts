@@ -2,7 +2,7 @@ import { must } from "../../../core/errors.ts";
 import { wrongUse } from "../../../workloads/steps/failure.ts";
 import type { StepNode } from "../../../workloads/steps/nodes/step-node.ts";
 import type { Cast } from "../cast.ts";
-import { acting, onLogos, type Phrase, planning } from "../phrase.ts";
+import { type Action, acting, onLogos, type Phrase, planning } from "../phrase.ts";
 import { within } from "../sentence.ts";
 import type { Stage } from "../stage.ts";
 import { send } from "./payments.ts";
@@ -17,22 +17,25 @@ export const PROVIDER_PHRASES: readonly Phrase[] = [
   planning("no nodes are declared as blend providers", (cast) => setProviders(cast, 0)),
 
   ...onLogos(
-    acting(
-      "I send {int} transactions of {int} LGO each from wallet {wallet} to blend core zk key of node {node}",
-      async (stage, count, amount, from, node) => {
-        for (let i = 0; i < count; i++) {
-          const payment = await send(stage, from, node.blendKey, 1, amount);
-          await stage.steps.expect(payment).toBeIncluded({ on: from.home, ...within(PAYMENT_SECONDS) });
-        }
+    planning(
+      "I send {int} transactions of {amount} LGO/LOGOS each from wallet {wallet} to blend core zk key of node {node}",
+      (cast, count, amount, name, node) => {
+        cast.fundsBlendKey = true;
+        return async (stage) => {
+          const from = stage.holder(name);
+          for (let i = 0; i < count; i++) {
+            const payment = await send(stage, from, stage.node(node).blendKey, 1, amount);
+            await stage.steps.expect(payment).toBeIncluded({ on: from.home, ...within(PAYMENT_SECONDS) });
+          }
+        };
       },
     ),
     planning("I declare node {node} as blend core node via the API", (cast, name) => {
-      cast.usesBlend = true;
-      return async (stage) => {
-        await noteToLock(stage, stage.node(name));
-        await stage.node(name).declare();
-      };
+      return declareByApi(cast, name, !cast.fundsBlendKey);
     }),
+    planning("I declare node {node} as blend core node via the API without a service note", (cast, name) =>
+      declareByApi(cast, name, true),
+    ),
     planning("I declare node {node} as blend core node via the CLI binary", (cast, name) => {
       cast.usesBlend = true;
       cast.needs.add("local");
@@ -54,6 +57,17 @@ function setProviders(cast: Cast, count: number): void {
   cast.providers = cast.sited(count);
 }
 
+function declareByApi(cast: Cast, name: string, nodeChoosesNote: boolean): Action {
+  cast.usesBlend = true;
+  return async (stage) => {
+    const node = stage.node(name);
+    await stage.steps
+      .expect(nodeChoosesNote ? node.wallet : node.blendWallet)
+      .toHaveNotes({ atLeast: 1 }, within(DECLARATION_SECONDS));
+    await node.declare({ nodeChoosesNote });
+  };
+}
+
 async function noteToLock({ steps }: Stage, node: StepNode): Promise<string> {
   await steps.expect(node.blendWallet).toHaveNotes({ atLeast: 1 }, within(DECLARATION_SECONDS));
   return must((await node.blendWallet.notes()).at(-1), "a note of the Blend key").id;
@@ -64,7 +78,7 @@ async function declareByTool(stage: Stage, node: StepNode): Promise<void> {
   const options = [
     ["--user-config-path", `${node.folder}/user.yaml`],
     ["--blend-addr", node.blendAddress],
-    ["--locked-note-id", await noteToLock(stage, node)],
+    stage.cast.fundsBlendKey ? ["--locked-note-id", await noteToLock(stage, node)] : [],
     ["--node-address", node.apiUrl],
   ].flat();
   const $ = ctx.$({ quiet: true, nothrow: true, timeout: "2m" });

@@ -1,24 +1,49 @@
 import { parse } from "yaml";
 import { CodedError } from "../../../core/errors.ts";
+import { DEFAULT_EPOCH, type EpochPhases } from "../../../model/node/chain-definition.ts";
 import type { Json } from "../../../model/plan.ts";
 import { isPlainObject } from "../../../plan/read.ts";
 import type { JsonObject } from "../../../plan/written.ts";
-import type { Cast } from "../cast.ts";
+import { type Cast, known } from "../cast.ts";
 import { checkExact, onLogos, type Phrase, planning, whole } from "../phrase.ts";
 import { wrongSentence } from "../sentence.ts";
 
+/** The limits of a node's own wallet, whose notes also count as stake. One such note pays thousands of fees. */
+const MOST_FEE_NOTES = 20;
+const LARGEST_FEE_NOTE = 100_000_000;
 const BOOTSTRAP_PERIOD = "cryptarchia.service.bootstrap.prolonged_bootstrap_period";
+
+/** The named sets of consensus parameters in the node's own tests. All have slots of one second. */
+const PARAMETER_SETS = {
+  cucumber_fixture: { k: 8, slotsPerBlock: 2, phases: DEFAULT_EPOCH },
+  fast_repro: { k: 3, slotsPerBlock: 10, phases: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 } },
+  testnet_representative: { k: 10, slotsPerBlock: 30, phases: DEFAULT_EPOCH },
+} as const;
+
+const phase = (name: keyof EpochPhases) => (cast: Cast, text: string) => setPhases(cast, { [name]: whole(name, text) });
+const ofBlend = (name: keyof Cast["blend"]) => (cast: Cast, text: string) => {
+  cast.needs.add("logos");
+  cast.blend[name] = whole(name, text);
+};
 
 /** The deployment settings that affect how a run is judged. Each has its own builder call. */
 const CONSENSUS: Readonly<Record<string, (cast: Cast, text: string) => void>> = {
   "time.slot_duration"(cast, text) {
     cast.slotSeconds = cast.sited(Number(readValue(text)));
   },
+  "time.slot_duration_in_seconds"(cast, text) {
+    cast.slotSeconds = cast.sited(whole("the slot duration", text));
+  },
   "cryptarchia.security_param"(cast, text) {
     cast.k = cast.sited(whole("k", text));
   },
   "cryptarchia.slot_activation_coeff.numerator": (cast, text) => setCoefficient(cast, "numerator", text),
   "cryptarchia.slot_activation_coeff.denominator": (cast, text) => setCoefficient(cast, "denominator", text),
+  "cryptarchia.epoch_config.epoch_stake_distribution_stabilization": phase("stakeStabilization"),
+  "cryptarchia.epoch_config.epoch_period_nonce_buffer": phase("nonceBuffer"),
+  "cryptarchia.epoch_config.epoch_period_nonce_stabilization": phase("nonceStabilization"),
+  "blend.common.num_blend_layers": ofBlend("layers"),
+  "blend.core.scheduler.delayer.maximum_release_delay_in_rounds": ofBlend("maxDelaySlots"),
 };
 
 export const SETTING_PHRASES: readonly Phrase[] = [
@@ -32,7 +57,10 @@ export const SETTING_PHRASES: readonly Phrase[] = [
     cast.checkUnstarted();
     cast.accounts.clear();
     for (const row of cast.table(["account_index", "token_count", "token_amount"], ["account_index"])) {
-      const notes = { count: whole("token_count", row.token_count), value: whole("token_amount", row.token_amount) };
+      const notes = {
+        count: whole("token_count", row.token_count),
+        value: cast.units(whole("token_amount", row.token_amount)),
+      };
       if (notes.count > 0 && notes.value === 0) {
         throw wrongSentence("a genesis can't have notes without value", "Write 0 for both, or raise token_amount.");
       }
@@ -40,7 +68,7 @@ export const SETTING_PHRASES: readonly Phrase[] = [
     }
   }),
 
-  planning("we have a sponsored genesis fee account with {int} tokens of {int} value each", (cast, count, value) => {
+  planning("we have a sponsored genesis fee account with {int} tokens of {amount} value each", (cast, count, value) => {
     cast.checkUnstarted();
     if (count * value === 0) throw wrongSentence("the fee account would be empty", "Write numbers from 1.");
     cast.sponsor = cast.sited({ count, value });
@@ -63,15 +91,40 @@ export const SETTING_PHRASES: readonly Phrase[] = [
     cast.k = cast.sited(k);
   }),
 
+  planning("the cluster uses parameter set {string}", (cast, text) => {
+    cast.checkUnstarted();
+    const name = known("parameter set", text, Object.keys(PARAMETER_SETS)) as keyof typeof PARAMETER_SETS;
+    const { k, slotsPerBlock, phases } = PARAMETER_SETS[name];
+    cast.k = cast.sited(k);
+    cast.slotSeconds = cast.sited(1);
+    setCoefficient(cast, "numerator", "1");
+    setCoefficient(cast, "denominator", String(slotsPerBlock));
+    setPhases(cast, phases);
+  }),
+
   planning("I have deployment config override {string} as {string}", (cast, path, text) => {
     cast.checkUnstarted();
-    if (Object.hasOwn(CONSENSUS, path.trim())) return CONSENSUS[path.trim()]?.(cast, text.trim());
+    // Later eras inherit the parameters of the first one.
+    const setting = path.trim().replace(/^eras\.0\./, "");
+    if (Object.hasOwn(CONSENSUS, setting)) return CONSENSUS[setting]?.(cast, text.trim());
     cast.needs.add("logos");
     cast.deploymentPatch = withValue(cast.deploymentPatch, keysOf(path), readValue(text));
     cast.build((scenario) => scenario.chainWith({ deploymentPatch: cast.deploymentPatch }));
   }),
 
   ...onLogos(
+    planning("the cluster uses SDP funding of {amount} per provider split across {int} notes", (cast, units, count) => {
+      cast.checkUnstarted();
+      if (count === 0 || count > Math.min(units, MOST_FEE_NOTES)) {
+        throw wrongSentence(
+          `the funding can't be split into ${count} notes`,
+          `Write 1 to ${MOST_FEE_NOTES} notes, each with a value.`,
+        );
+      }
+      cast.feeNotes = Array.from({ length: count }, (_, index) =>
+        Math.min(Math.floor((units + index) / count), LARGEST_FEE_NOTE),
+      );
+    }),
     planning("I have user config override {string} as {string}", override),
     planning("the cluster uses prolonged bootstrap period of {int} seconds", (cast, seconds) =>
       override(cast, BOOTSTRAP_PERIOD, `seconds(${seconds})`),
@@ -100,6 +153,12 @@ function setCoefficient(cast: Cast, part: "numerator" | "denominator", text: str
   const { numerator, denominator } = cast.slotCoefficient;
   // Don't validate the fraction yet, because the next Gherkin step may still change its other part.
   cast.f = cast.sited(numerator / denominator);
+}
+
+function setPhases(cast: Cast, phases: Partial<EpochPhases>): void {
+  cast.needs.add("logos");
+  cast.phases = { ...cast.phases, ...phases };
+  cast.build((scenario) => scenario.chainWith({ epoch: cast.phases }));
 }
 
 function override(cast: Cast, path: string, text: string): void {

@@ -3,6 +3,7 @@ import type { StepNode } from "../../../workloads/steps/nodes/step-node.ts";
 import type { KnownTransaction } from "../../../workloads/steps/wallets/transaction.ts";
 import type { Content } from "../../../workloads/steps/wallets/verbs.ts";
 import type { Cast } from "../cast.ts";
+import { SPENDABLE_DEPTH } from "../money.ts";
 import { STRANGER } from "../network.ts";
 import { type Action, acting, onLogos, type Phrase, planning } from "../phrase.ts";
 import { within, wrongSentence } from "../sentence.ts";
@@ -16,7 +17,7 @@ const SAVING_SECONDS = 5;
 
 export const TRANSACTION_PHRASES: readonly Phrase[] = [
   planning(
-    "I submit funded transfer transaction {alias} of {int} LGO from wallet {wallet} to wallet {recipient}",
+    "I submit funded transfer transaction {alias} of {amount} LGO/LOGOS from wallet {wallet} to wallet {recipient}",
     (cast, alias, amount, from, to) => {
       cast.userWallet(from);
       return async (stage) =>
@@ -24,15 +25,21 @@ export const TRANSACTION_PHRASES: readonly Phrase[] = [
     },
   ),
   planning(
-    "I prepare transfer transaction {alias} of {int} LGO from wallet {wallet} to wallet {wallet}",
+    "I prepare transfer transaction {alias} of {amount} LGO/LOGOS from wallet {wallet} to wallet {wallet}",
+    prepare,
+  ),
+  planning(
+    "I prepare transfer transaction {alias} of {amount} LOGOS from wallet {wallet} to wallet {wallet} proven at the genesis block",
     (cast, alias, amount, from, to) => {
-      cast.userWallet(from);
-      return async (stage) => {
-        const holder = stage.holder(from);
-        const transaction = await holder.wallet.prepare.pay(stage.wallet(to), amount, await stage.terms(holder));
-        holder.sent.push(transaction);
-        stage.transactions.set(alias, transaction);
+      // A wallet proves at the genesis only while its chain is short, so prepare the transfer when its node starts.
+      const { node } = cast.wallet(from);
+      const prepared = prepare(cast, alias, amount, from, to);
+      const action: Action = async (stage) => {
+        await prepared(stage);
+        const { height } = stage.node(node).chain();
+        stage.steps.expect(height, `the height at which ${alias} was proved`).toBeLessThanOrEqual(SPENDABLE_DEPTH);
       };
+      cast.afterStart.push({ node, action });
     },
   ),
   acting("I submit prepared transaction {transaction} via node {node}", (stage, transaction, via) =>
@@ -131,6 +138,16 @@ function withPrefix({ aliases }: Cast, prefix: string): (stage: Stage) => readon
     `no transaction's name begins with ${JSON.stringify(prefix)}`,
     "Name them in an earlier sentence.",
   );
+}
+
+function prepare(cast: Cast, alias: string, amount: number, from: string, to: string): Action {
+  cast.userWallet(from);
+  return async (stage) => {
+    const holder = stage.holder(from);
+    const transaction = await holder.wallet.prepare.pay(stage.wallet(to), amount, await stage.terms(holder));
+    holder.sent.push(transaction);
+    stage.transactions.set(alias, transaction);
+  };
 }
 
 function inscribe(cast: Cast, alias: string, from: string, content: Content): Action {

@@ -16,5 +16,9 @@ export const UNSUPPORTED_PHRASES: readonly Phrase[] = [
   skipping("I have public cryptarchia endpoint peers:", PUBLIC),
   skipping("I perform manual control of transactions for all wallets for {int} seconds", BY_HAND),
   skipping("I perform manual control of transactions for all wallets no time-out", BY_HAND),
+  skipping(
+    "Blend provider endpoints use controllable test relays",
+    "it needs the Blend relays of the node's Rust harness",
+  ),
   skipping("I will have tokio console profile nodes:", "it needs a build of the node for the Tokio profiler"),
 ];

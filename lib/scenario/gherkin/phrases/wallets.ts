@@ -4,6 +4,7 @@ import { amountOf } from "../../../workloads/steps/wallets/arguments.ts";
 import { total } from "../../../workloads/steps/wallets/funding.ts";
 import { StepTransaction } from "../../../workloads/steps/wallets/transaction.ts";
 import { known } from "../cast.ts";
+import { moneyText, SPENDABLE_DEPTH } from "../money.ts";
 import { SPONSOR } from "../network.ts";
 import { acting, type Phrase, planning } from "../phrase.ts";
 import { within, wrongSentence } from "../sentence.ts";
@@ -31,21 +32,27 @@ const FEES_SECONDS = 120;
 export const WALLET_PHRASES: readonly Phrase[] = [
   ...(
     [
-      ["{int} or more", "at least"],
-      ["{int} or less", "at most"],
-      ["exactly {int}", "exactly"],
+      ["{int} or more", "{amount} or more", "at least"],
+      ["{int} or less", "{amount} or less", "at most"],
+      ["exactly {int}", "exactly {amount}", "exactly"],
     ] as const
-  ).flatMap(([amount, relation]) => [
-    acting(`wallet {wallet} has ${amount} outputs in {int} seconds`, (stage, holder, outputs, seconds) =>
+  ).flatMap(([count, amount, relation]) => [
+    acting(`wallet {wallet} has ${count} outputs in {int} seconds`, (stage, holder, outputs, seconds) =>
       holds(stage, holder, relation, { outputs }, seconds),
     ),
-    acting(`wallet {wallet} has ${amount} LGO in {int} seconds`, (stage, holder, units, seconds) =>
+    acting(`wallet {wallet} has ${amount} LGO/LOGOS in {int} seconds`, (stage, holder, units, seconds) =>
       holds(stage, holder, relation, { units }, seconds),
     ),
   ]),
-  acting("wallet {wallet} has {int} or more outputs and {int} or more LGO in {int} seconds", both("at least")),
-  acting("wallet {wallet} has {int} or less outputs and {int} or less LGO in {int} seconds", both("at most")),
-  acting("wallet {wallet} has exactly {int} outputs and {int} LGO in {int} seconds", both("exactly")),
+  acting("wallet {wallet} has {int} or more outputs and {amount} or more LGO/LOGOS in {int} seconds", both("at least")),
+  acting("wallet {wallet} has {int} or less outputs and {amount} or less LGO/LOGOS in {int} seconds", both("at most")),
+  acting("wallet {wallet} has exactly {int} outputs and {amount} LGO/LOGOS in {int} seconds", both("exactly")),
+  acting("wallet {wallet} has {int} or more spendable outputs in {int} seconds", (stage, holder, outputs, seconds) =>
+    holds(stage, holder, "at least", { outputs, state: "available" }, seconds),
+  ),
+  acting("wallet {wallet} has {amount} or more spendable LOGOS in {int} seconds", (stage, holder, units, seconds) =>
+    holds(stage, holder, "at least", { units, state: "available" }, seconds),
+  ),
   acting("wallet {wallet} has {int} or less encumbered outputs in {int} seconds", (stage, holder, outputs, seconds) =>
     holds(stage, holder, "at most", { outputs, state: "encumbered" }, seconds),
   ),
@@ -100,7 +107,7 @@ export const WALLET_PHRASES: readonly Phrase[] = [
       for (const holder of names.map((name) => stage.holder(name))) {
         if (holder.isOwn && !(hasOwn && holder.home.shouldRun)) continue;
         const notes = await holder.wallet.notes({ on: holder.isOwn ? holder.home : await stage.bestNode(holder) });
-        stage.steps.record(holder.name, { outputs: notes.length, LGO: total(notes) });
+        stage.steps.record(holder.name, { outputs: notes.length, value: moneyText(cast, total(notes)) });
       }
     };
   }),
@@ -112,7 +119,7 @@ function both(relation: Relation) {
 }
 
 /** Waits until a wallet has these holdings at a tip that most of its nodes share. */
-async function holds(
+export async function holds(
   stage: Stage,
   holder: Holder,
   relation: Relation,
@@ -123,20 +130,26 @@ async function holds(
   const noun = state === "on-chain" ? "output" : `${state} output`;
   const fits = (found: number, limit = found) =>
     (relation === "at most" || found >= limit) && (relation === "at least" || found <= limit);
+  // A wallet doesn't tell a note's age, so count it from the height at which this wait first saw the note.
+  const depth = state === "available" && stage.cast.inLogos ? SPENDABLE_DEPTH : 0;
+  let since = new Map<string, number>();
   const look = async (): Promise<Sight> => {
     const majority = stage.majority(holder);
     // Extend the deadline while the nodes disagree on the tip, because the check may fail only at a tip that they
     // share.
     if (!majority.node) return { ...majority, graceMs: 1_000 * READY_SECONDS };
     const on = holder.isOwn ? holder.home : majority.node;
-    const notes = await holder.wallet.notes({ on, ...STATES[state] });
-    const seen = `on ${stage.nameOf(on)}, it has ${amountOf(notes.length, noun)} with ${total(notes)} LGO`;
+    const listed = await holder.wallet.notes({ on, ...STATES[state] });
+    const { height } = on.chain();
+    since = new Map(listed.map(({ id }) => [id, since.get(id) ?? height]));
+    const notes = listed.filter(({ id }) => depth === 0 || height >= (since.get(id) ?? height) + depth);
+    const seen = `on ${stage.nameOf(on)}, it has ${amountOf(notes.length, noun)} with ${moneyText(stage.cast, total(notes))}`;
     const holds = fits(notes.length, outputs) && fits(total(notes), units);
-    return { holds, seen, nodes: [on.name], needs: "transaction" };
+    return { holds, seen, nodes: [on.name], needs: notes.length < listed.length ? undefined : "transaction" };
   };
   const parts = [
     ...(outputs === undefined ? [] : [amountOf(outputs, noun)]),
-    ...(units === undefined ? [] : [`${units} LGO`]),
+    ...(units === undefined ? [] : [moneyText(stage.cast, units)]),
   ];
   // Let the nodes agree before the deadline starts, so that a deadline of two seconds tests only the wallet.
   await stage.bestNode(holder);

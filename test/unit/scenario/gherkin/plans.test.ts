@@ -20,9 +20,9 @@ test("no two built-in Gherkin step definitions match the same step", () => {
   const glossary = new Glossary({}, "phrases.ts");
   for (const { text } of Object.values(PHRASES).flat()) {
     const sentence = text
-      .replaceAll("{int}", "3")
+      .replace(/\{(int|amount)\}/g, "3")
       .replace(/\{\w+\}/g, '"X"')
-      .replace(/\/\w+|\(.*\)/g, "");
+      .replace(/\/\S+|\(.*\)/g, "");
     assert.deepEqual(
       glossary.matches(sentence).map(({ phrase }) => phrase.text),
       [text],
