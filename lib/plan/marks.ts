@@ -25,6 +25,9 @@ export const NEEDS = [
   "blend",
   "epochs",
   "mining",
+  "eras",
+  "open-notes",
+
   "programs",
   ...CAPABILITIES,
 ] as const;

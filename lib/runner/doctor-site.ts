@@ -116,7 +116,7 @@ function benchProcess(name: string, plan: NetworkPlan, binding: Binding, place: 
       await mkdir(cwd, { recursive: true });
       const moved = laterByMs > 0 ? { ...binding, chainStartMs: binding.chainStartMs + laterByMs } : binding;
       const files = (await program.define(plan, moved)).filesOf(name, patch);
-      for (const { path, content } of files) await writeFile(join(cwd, path), content);
+      for (const { path, content, mode } of files) await writeFile(join(cwd, path), content, { mode });
       if (state === "copy") await cp(join(before, "state"), join(cwd, "state"), { recursive: true });
       exit = null;
       const env = { NO_COLOR: "1" };

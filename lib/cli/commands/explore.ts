@@ -20,7 +20,7 @@ import { beginWithChanges, changedCode } from "../../search/compare/changed-code
 import { comparisonPage } from "../../search/compare/text.ts";
 import { Exploration } from "../../search/explore/exploring.ts";
 import { SearchLines } from "../../search/explore/lines.ts";
-import { buildMark, calmNetwork, settingsRefusedBy } from "../../search/explore/subject.ts";
+import { buildMark, calmNetwork, limitsOfBuild } from "../../search/explore/subject.ts";
 import { documentOf, withFaults } from "../../search/generate/document.ts";
 import { spaceOf } from "../../search/generate/space.ts";
 import { carriedThemes } from "../../search/generate/themes/carried.ts";
@@ -192,15 +192,17 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const documentFor = (one: ResolvedPlan) => documentOf(one.plan, setting.original?.plan.document, registry);
   const document = documentFor(resolved);
   const canLook = !client && context.env[JOB_WORKERS] === undefined && canLookAt(plan, registry);
-  const refusedSettings = canLook && !loaded ? await settingsRefusedBy(setting.planner.kindOf(resolved), plan) : [];
+  const ofOld = old && checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, context);
+  const build = canLook && !loaded && (await limitsOfBuild(setting.planner.kindOf(resolved), plan, ofOld));
   const spaceFor = (one: ResolvedPlan) => ({
     ...spaceOf(documentFor(one), one, written.document.explore ?? {}, isSimulated),
-    refusedSettings,
+    ...(build && { build }),
+
     isOnFastClock: clock !== "real",
   });
   const space = spaceFor(resolved);
   const out = outFolder(args, context);
-  if (old) checkOldBuild(old, { plan, document, setting, isInCluster: client !== null }, context);
+
   if (old) forgetComparison(out);
   const budgetMs = askedMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated));
   if (client) {

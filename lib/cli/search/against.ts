@@ -73,7 +73,7 @@ export function checkOldBuild(
   old: WrittenProgram,
   { plan, document, setting, isInCluster }: Searched & { readonly plan: Plan; readonly isInCluster: boolean },
   { env }: CliContext,
-): void {
+): Plan {
   if (plan.programs && !isUnnamed(plan))
     throw optionError(
       "--against can't be used with a scenario that names programs",
@@ -86,6 +86,7 @@ export function checkOldBuild(
       "Name the new build with --node-bin or --node-source.",
     );
   if (isInCluster) checkNodes(alone, env);
+  return alone;
 }
 
 /** Resolves the plan for the old build. Returns null if the plan is for embedded nodes and refuses that build's kind. */

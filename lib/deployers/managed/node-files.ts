@@ -20,13 +20,14 @@ export function nodeLog(folder: string, name: string): string {
 
 /**
  * Writes a node's files into its folder.
- * @param mode mode of each file, regardless of the umask
+ * @param ofAll mode of each file, regardless of the umask and of its own mode
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
-export async function writeNodeFiles(home: string, files: readonly RenderedFile[], mode?: number): Promise<void> {
+export async function writeNodeFiles(home: string, files: readonly RenderedFile[], ofAll?: number): Promise<void> {
   await makeFolder(home);
   await Promise.all(
-    files.map(async ({ path, content }) => {
+    files.map(async ({ path, content, mode: own }) => {
+      const mode = ofAll ?? own;
       const target = insideFolder(home, path);
       await makeFolder(dirname(target));
       try {

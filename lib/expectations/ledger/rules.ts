@@ -112,7 +112,6 @@ class Draft {
     switch (operation.type) {
       case "transfer":
         if (operation.root) this.#checkRoot(operation.root, operation.inputs);
-
         for (const id of operation.inputs) this.#incoming += this.#spend(id, operation.signer);
         for (const note of operation.outputs) this.#outgoing += this.#create(note);
         return;

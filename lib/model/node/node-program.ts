@@ -17,6 +17,7 @@ import type { Json } from "../json.ts";
 import type { Plan, PlannedNode, PlannedProgram } from "../plan.ts";
 import type { SnapshotSupport } from "../snapshot.ts";
 import type { ValidationError } from "../validation-error.ts";
+import type { BuildPart } from "./build-parts.ts";
 import type { ChainLedger } from "./chain-ledger.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { CallOptions, NodeClient, Transport } from "./node-client.ts";
@@ -28,6 +29,8 @@ export interface RenderedFile {
   /** The file's path, relative to the node's folder. */
   readonly path: string;
   readonly content: string | Uint8Array;
+  /** Set if the node refuses the file with other permissions. */
+  readonly mode?: number;
 }
 
 /** The file of an external program that runs as a node. */
@@ -233,6 +236,8 @@ export interface NodeProgram {
 
 /** The nodes of a plan whose program was found. */
 export interface PreparedNodes {
+  /** What other builds of this kind of node offer, but this one doesn't. */
+  readonly lacks?: readonly BuildPart[];
   /** Absent if the nodes are of a custom kind. */
   readonly found?: FoundProgram;
   /**

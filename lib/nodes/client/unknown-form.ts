@@ -63,5 +63,8 @@ export function readKnownParts<A>({ answer }: AnswerForm, text: string): { reado
 function deepest(issue: Issue, above: readonly unknown[]): Located {
   const path = [...above, ...(issue.path ?? []).map(({ key }) => key)];
   const inner = (issue.issues ?? []).map((one) => deepest(one, path));
-  return inner.reduce((best, one) => (one.path.length > best.path.length ? one : best), inner[0] ?? { issue, path });
+  // A format that misses a key matches less well than one that has the key with another value.
+  const depth = ({ issue: { input, path: own }, path: whole }: Located) =>
+    whole.length - (input === undefined && own?.at(-1)?.origin === "key" ? 0.5 : 0);
+  return inner.reduce((best, one) => (depth(one) > depth(best) ? one : best), inner[0] ?? { issue, path });
 }

@@ -5,7 +5,7 @@ import type { Hex32 } from "../../model/chain/types.ts";
 import { elementFromHex, elementHex } from "../real/keys.ts";
 import { FIELD } from "../real/poseidon2.ts";
 
-import type { KeyedNode } from "./files/config.ts";
+import type { KeyedNode } from "./keys.ts";
 import { blendAddressOf } from "./peering.ts";
 import { domainHash } from "./transactions/transaction.ts";
 

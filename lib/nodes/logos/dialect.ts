@@ -5,9 +5,8 @@ import type { RenderedFile } from "../../model/node/node-program.ts";
 import type { DownloadEncoding } from "../../model/peer.ts";
 import type { KeyPair } from "../real/keys.ts";
 import type { NetworkPlan } from "../real/network.ts";
-import type { KeyedNode } from "./files/config.ts";
 import type { GenesisBlock, GenesisOrder } from "./files/genesis.ts";
-import type { NodeKeys } from "./keys.ts";
+import type { KeyedNode, NodeKeys } from "./keys.ts";
 import type { NoteScheme } from "./note-scheme.ts";
 
 /** The abilities that not every generation has. */

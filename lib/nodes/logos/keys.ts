@@ -1,4 +1,5 @@
 import { deriveBytes } from "../../core/random.ts";
+import type { BoundNode } from "../../model/backend/binding.ts";
 import { fromLittleEndian } from "../../model/chain/scalars.ts";
 import { elementFromHex, elementHex, elementOf, type KeyPair, signingKey, zkKeyPair } from "../real/keys.ts";
 import { FIELD, permute } from "../real/poseidon2.ts";
@@ -59,4 +60,9 @@ export function nodeKeys(seed: string, name: string, rule?: KeyRule): NodeKeys {
     blend: zk("blend"),
     blendSigning: signingKey(bytes("blend-signing")),
   };
+}
+
+export interface KeyedNode {
+  readonly bound: BoundNode;
+  readonly keys: NodeKeys;
 }

@@ -70,10 +70,11 @@ const ATTACHED = { label: "an attached logos-blockchain-node, whose version is u
  */
 export function createLogosKind(env: Variables, path?: string, tools?: CopyTools): ChainKind {
   // The wallets' keys and operations depend on the build, which only `prepare` sees.
-  const dialects = new WeakMap<Plan, NodeDialect>();
+  const dialects = new Map<string, NodeDialect>();
+  const buildOf = (plan: Plan) => JSON.stringify([logosSource(plan, env, path), plan.programs, plan.nodeFiles]);
   return {
     name: "logos",
-    chain: chainOfBuild((plan) => dialects.get(plan)),
+    chain: chainOfBuild((plan) => dialects.get(buildOf(plan))),
     chainSettings: ["publicNetwork", "blend", "epoch", "mining", "eras", "deploymentPatch"],
     variedSettings: LOGOS_SETTINGS,
     safeRanges: logosRanges,
@@ -110,7 +111,7 @@ export function createLogosKind(env: Variables, path?: string, tools?: CopyTools
       tasksFor: (plan) => logosTasks(plan, env, path),
       async prepare(request) {
         const prepared = await prepareLogos(request, env, path, tools);
-        dialects.set(request.plan, prepared.dialect);
+        dialects.set(buildOf(request.plan), prepared.dialect);
         return prepared;
       },
       attach: (_isForeign, giveUp = () => undefined) => ({

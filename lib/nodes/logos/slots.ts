@@ -2,30 +2,6 @@ import * as v from "valibot";
 import { u64Schema } from "../../model/chain/json.ts";
 import type { ReportedSlots } from "../../model/node/node-client.ts";
 
-const seconds = (form: RegExp) =>
-  v.pipe(
-    v.string(),
-    v.regex(form),
-    v.transform((text) => 1_000 * Number.parseFloat(text)),
-  );
-
-/**
- * A duration in ms. The node's sources don't show the format, so any value that could have another unit is read as
- * null.
- */
-const durationSchema = v.fallback(
-  v.nullable(
-    v.union([
-      seconds(/^\d+s$|^\d+\.\d{9}$/),
-      v.pipe(
-        v.object({ secs: u64Schema, nanos: u64Schema }),
-        v.transform(({ secs, nanos }) => 1_000 * secs + nanos / 1e6),
-      ),
-    ]),
-  ),
-  null,
-);
-
 const inErasSchema = v.object({
   genesis_time: v.pipe(v.string(), v.transform(Date.parse), v.finite()),
   current_slot: u64Schema,
@@ -33,7 +9,7 @@ const inErasSchema = v.object({
   /** The slot timing of each era, keyed by the era's first epoch. */
   era_timings: v.record(
     v.pipe(v.string(), v.digits()),
-    v.object({ slot_duration: durationSchema, slots_per_epoch: u64Schema }),
+    v.object({ slot_duration_ms: u64Schema, slots_per_epoch: u64Schema }),
   ),
 });
 
@@ -43,11 +19,11 @@ const inErasSchema = v.object({
  */
 function ofEras(time: v.InferOutput<typeof inErasSchema>): ReportedSlots {
   const eras = Object.entries(time.era_timings).filter(([first]) => Number(first) <= time.current_epoch);
-  const slotMs = eras.at(-1)?.[1].slot_duration ?? null;
+  const slotMs = eras.at(-1)?.[1].slot_duration_ms ?? null;
   if (slotMs === null) return { slotMs, chainStartMs: time.genesis_time, slot: time.current_slot };
-  const shifts = eras.map(([first, { slot_duration, slots_per_epoch }], index) => {
+  const shifts = eras.map(([first, { slot_duration_ms, slots_per_epoch }], index) => {
     const epochs = Number(eras[index + 1]?.[0] ?? first) - Number(first);
-    return epochs * slots_per_epoch * ((slot_duration ?? slotMs) - slotMs);
+    return epochs * slots_per_epoch * (slot_duration_ms - slotMs);
   });
   return { slotMs, chainStartMs: shifts.reduce((sum, shift) => sum + shift, time.genesis_time) };
 }

@@ -64,7 +64,7 @@ export async function checksumOf(
 async function runLocally(path: string, args: readonly string[], files: readonly RenderedFile[], clock: Clock) {
   const folder = await mkdtemp(join(tmpdir(), "nomos-run-ask-"));
   try {
-    for (const file of files) await writeFile(join(folder, file.path), file.content);
+    for (const file of files) await writeFile(join(folder, file.path), file.content, { mode: file.mode });
     const env = withoutProfile(path);
     return await askTool(path, args, { env, clock, timeoutMs: ANSWER_MS, folder, isScratch: true });
   } finally {

@@ -2,6 +2,7 @@ import coerce from "semver/functions/coerce.js";
 import satisfies from "semver/functions/satisfies.js";
 import validRange from "semver/ranges/valid.js";
 import type { Capability } from "../../model/backend/capability.ts";
+import { BUILD_PARTS, type BuildPart, isBuildPart } from "../../model/node/build-parts.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
 import { supportOf } from "../../plan/checks/capabilities.ts";
 import type { Choice } from "../../plan/choose.ts";
@@ -14,6 +15,12 @@ export interface RunFacts {
   readonly profile: string;
   /** The nodes' version. Absent until their program has been asked for it. */
   readonly version?: string | undefined;
+}
+
+/** What only the nodes' program can tell. */
+export interface SeenBuild {
+  readonly version?: string | undefined;
+  readonly lacks?: readonly BuildPart[] | undefined;
 }
 
 export function factsOf({ nodeKind, deployer, profile }: Choice, version?: string): RunFacts {
@@ -39,10 +46,10 @@ export function holds(when: RunCondition, facts: RunFacts): boolean | undefined 
   return version ? satisfies(version, when.version) : undefined;
 }
 
-/** Returns true if only the nodes' version can tell whether a test is skipped. */
-export function waitsForVersion({ skips, needs }: Marks, facts: RunFacts): boolean {
+/** Returns true if only the nodes' program can tell whether a test is skipped. */
+export function waitsForBuild({ skips, needs }: Marks, facts: RunFacts): boolean {
   const conditions = [...skips.map(({ when }) => when), ...needs.filter((need) => typeof need !== "string")];
-  return conditions.some((when) => holds(when, facts) === undefined);
+  return needs.some(isBuildPart) || conditions.some((when) => holds(when, facts) === undefined);
 }
 
 /** Returns the reason of the first `skip` that applies. A condition that can't be decided doesn't skip the test. */
@@ -51,9 +58,15 @@ export function skipReason({ skips }: Marks, facts: RunFacts): string | undefine
 }
 
 /** Says what a test needs and doesn't get, such as `it needs Blend, but the nodes are embedded`. */
-export function missingNeeds({ needs }: Marks, choice: Choice, version?: string): string | undefined {
+export function missingNeeds(
+  { needs }: Marks,
+  choice: Choice,
+  { version, lacks = [] }: SeenBuild = {},
+): string | undefined {
   const facts = factsOf(choice, version);
-  const missing = needs.flatMap((need) => (typeof need === "string" ? lackOf(need, choice) : unmet(need, facts)));
+  const missing = needs.flatMap((need) =>
+    typeof need === "string" ? lackOf(need, choice, lacks) : unmet(need, facts),
+  );
   if (missing.length === 0) return undefined;
   const joined = (part: keyof Lack) => [...new Set(missing.map((lack) => lack[part]))].join(" and ");
   return `it needs ${joined("wanted")}, but ${joined("found")}`;
@@ -64,7 +77,7 @@ interface Lack {
   readonly found: string;
 }
 
-function lackOf(need: TestNeed, { nodeKind, deployer }: Choice): Lack[] {
+function lackOf(need: TestNeed, { nodeKind, deployer }: Choice, lacks: readonly BuildPart[]): Lack[] {
   const ofNodes = (wanted: string, has: boolean | undefined) =>
     has ? [] : [{ wanted, found: `the nodes are ${kindName(nodeKind.name)}` }];
   const ofBackend = (wanted: string, has: boolean) =>
@@ -75,6 +88,9 @@ function lackOf(need: TestNeed, { nodeKind, deployer }: Choice): Lack[] {
   if (need === "blend") return ofNodes("Blend", settings.includes("blend"));
   if (need === "epochs") return ofNodes("epochs", settings.includes("epoch"));
   if (need === "mining") return ofNodes("mining", settings.includes("mining"));
+  if (isBuildPart(need) && lacks.includes(need)) return [{ wanted: BUILD_PARTS[need], found: "this build has none" }];
+  if (need === "eras") return ofNodes("eras", settings.includes("eras"));
+  if (need === "open-notes") return [];
   if (need === "programs") return ofBackend("programs", !deployer.attaches && !deployer.nodeKinds);
   const has = supportOf(need satisfies Capability, deployer, nodeKind);
   return has.backend ? ofNodes(need, has.nodeKind) : ofBackend(need, false);

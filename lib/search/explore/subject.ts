@@ -15,6 +15,7 @@ import type { WrittenPlan } from "../../plan/written.ts";
 import { prepareEarly } from "../../runner/node-program.ts";
 import type { Parts } from "../../runner/start.ts";
 import { scenario } from "../../scenario/builder/scenario.ts";
+import { type BuildLimits, UNSEEN } from "../generate/space.ts";
 
 interface CalmNetwork {
   readonly written: WrittenPlan;
@@ -73,8 +74,21 @@ export async function buildMark(
   return [program.version, file?.size, file?.mtimeMs].join(" ");
 }
 
+/** @param old the build that a search compares with. A trial may use only the parts that both builds have. */
+export async function limitsOfBuild(nodeKind: NodeKind, plan: Plan, old: Plan | null): Promise<BuildLimits> {
+  const { program } = nodeKind;
+  const lacksOf = async (one: Plan) =>
+    program.source?.(one).type === "image"
+      ? UNSEEN.lacks
+      : ((await program.prepare({ plan: one, runId: "" })).lacks ?? []);
+  // The old build may still have to be downloaded or built. Its first run reports any problem with that.
+  const ofOld = old ? await lacksOf(old).catch(() => UNSEEN.lacks) : [];
+  const lacks = [...(await lacksOf(plan)), ...ofOld];
+  return { refusedSettings: await settingsRefusedBy(nodeKind, plan), lacks };
+}
+
 /** Returns the settings that a search would vary, but that this build of the node refuses. */
-export async function settingsRefusedBy(nodeKind: NodeKind, plan: Plan): Promise<string[]> {
+async function settingsRefusedBy(nodeKind: NodeKind, plan: Plan): Promise<string[]> {
   const varied = Object.entries((nodeKind.chain && nodeKind.variedSettings) ?? {});
   const refuses = async (some: typeof varied) => {
     const settings = Object.fromEntries(some.map(([name, [value]]) => [name, value]));

@@ -1,4 +1,5 @@
 import { randomStream } from "../../core/random.ts";
+import type { BuildPart } from "../../model/node/build-parts.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
 import { LAYOUTS } from "../../model/plan.ts";
 import { hasSteps } from "../../model/steps.ts";
@@ -26,15 +27,30 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   readonly isGrown?: true;
   /** Set for a trial of the first round, in which each theme has its smallest form. */
   readonly isSmallest?: true;
-  /** The node settings that this build refuses, although other builds take them. */
-  readonly refusedSettings?: readonly string[];
+  /** Absent if the search can't look at the build before its first trial. */
+  readonly build?: BuildLimits;
 }
 
-/** Returns a node kind with only the settings that the build under test accepts. */
-export function asBuilt(nodeKind: NodeKind, { refusedSettings = [] }: Space): NodeKind {
-  if (!nodeKind.chain || refusedSettings.length === 0) return nodeKind;
-  const taken = Object.entries(nodeKind.variedSettings ?? {}).filter(([name]) => !refusedSettings.includes(name));
-  return { ...nodeKind, variedSettings: Object.fromEntries(taken) };
+export interface BuildLimits {
+  /** The node settings that this build refuses, although other builds take them. */
+  readonly refusedSettings: readonly string[];
+  readonly lacks: readonly BuildPart[];
+}
+
+/** Most builds have no eras, and each trial with an era would end with an error on them. */
+export const UNSEEN: BuildLimits = { refusedSettings: [], lacks: ["eras"] };
+
+/** Returns a node kind with only the settings and parts that the build under test has. */
+export function asBuilt(nodeKind: NodeKind, { build: { refusedSettings, lacks } = UNSEEN }: Space): NodeKind {
+  if (!nodeKind.chain) return nodeKind;
+  const { variedSettings = {}, chainSettings = [] } = nodeKind;
+  return {
+    ...nodeKind,
+    variedSettings: Object.fromEntries(
+      Object.entries(variedSettings).filter(([name]) => !refusedSettings.includes(name)),
+    ),
+    chainSettings: chainSettings.filter((name) => name !== "eras" || !lacks.includes(name)),
+  };
 }
 
 /**

@@ -53,12 +53,23 @@ function ofConsensus({ consensus: { k, slotMs, f, tieBreak } }: WrittenDocument)
 }
 
 function ofChain(chain: ChainDefinition): string[] {
-  const { blend, epoch, mining, genesisInMs, genesisAgoMs, publicNetwork, settings = {}, deploymentPatch } = chain;
+  const {
+    blend,
+    epoch,
+    eras = [],
+    mining,
+    genesisInMs,
+    genesisAgoMs,
+    publicNetwork,
+    settings = {},
+    deploymentPatch,
+  } = chain;
   const phases = epoch && [epoch.stakeStabilization, epoch.nonceBuffer, epoch.nonceStabilization];
   return [
     ...(publicNetwork ? [`the values of the public ${testnetName(publicNetwork)}`] : []),
     ...(blend ? [`Blend${optionsText(changed(blend, DEFAULT_BLEND))}`] : []),
     ...(phases ? [`epochs of (${phases.join(" + ")}) k/f slots`] : []),
+    ...eras.map(({ epoch: first, ...changes }) => `a new era from epoch ${first}${optionsText(changes as JsonObject)}`),
     ...(mining ? [`mining${optionsText(changed(mining, DEFAULT_MINING))}`] : []),
     ...(genesisInMs ? [`a genesis that is ${formatDuration(genesisInMs)} away`] : []),
     ...(genesisAgoMs ? [`a genesis ${formatDuration(genesisAgoMs)} ago`] : []),

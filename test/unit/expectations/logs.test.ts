@@ -5,6 +5,7 @@ import { join } from "node:path";
 import test from "node:test";
 import { logs } from "../../../lib/expectations/logs.ts";
 import { logLines } from "../../../lib/host/run-folder/log-lines.ts";
+import { panicsIn } from "../../../lib/model/logs/log-text.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
 import { cutLog } from "../../../lib/runner/guardian/log-watch.ts";
 import { componentOf, optionsOf, planOf, Recording } from "../../support/recording.ts";
@@ -105,4 +106,14 @@ test("the logs check finds a line that overwrites a progress bar", async () => {
   const options = optionsOf(logs, { rules: [{ pattern: "^ERROR store$", flags: "", must: false, nodes: null }] });
   logs.observing?.readLogs?.({ plan, events, cluster: { log } } as unknown as RunContext, options);
   assert.equal(logs.judge(recording.evidence(), options).findings[0], "validator-0, line 1: ERROR store");
+});
+
+test("a panic that a node prints both as an event and as a plain line counts once, in either order", () => {
+  const event =
+    '2027-01-08T12:39:00Z ERROR node: A panic occurred panic_payload="no key" panic_location="src/a.rs:5:2"';
+  const plain = "A panic occurred: no key at src/a.rs:5:2";
+  const found = (...log: string[]) => [...panicsIn(log)].map(({ message, location }) => `${location} ${message}`);
+  const once = ["src/a.rs:5:2 no key"];
+  assert.deepEqual([found(plain), found(event, plain), found(plain, event)], [once, once, once]);
+  assert.equal(found(event, plain, event, plain).length, 2);
 });

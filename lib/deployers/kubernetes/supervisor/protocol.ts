@@ -27,7 +27,7 @@ export interface Launch {
   readonly program: string | null;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  readonly files: readonly { readonly path: string; readonly content: string; readonly encoding: "utf8" | "base64" }[];
+  readonly files: readonly (RenderedFile & { readonly content: string; readonly encoding: "utf8" | "base64" })[];
   /** The working folder, inside the supervisor's. By default it is that folder itself. */
   readonly folder?: string;
   /** Set if the program's standard input stays open, so that the `input` call can write to it. */
@@ -149,9 +149,9 @@ export type CallBody<Name extends CallName> = Parameters<SupervisorCalls[Name]>[
 export type CallResult<Name extends CallName> = ReturnType<SupervisorCalls[Name]>;
 
 export function launchFiles(files: readonly RenderedFile[]): Launch["files"] {
-  return files.map(({ path, content }) =>
+  return files.map(({ content, ...file }) =>
     typeof content === "string"
-      ? { path, content, encoding: "utf8" }
-      : { path, content: Buffer.from(content).toString("base64"), encoding: "base64" },
+      ? { ...file, content, encoding: "utf8" }
+      : { ...file, content: Buffer.from(content).toString("base64"), encoding: "base64" },
   );
 }

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Writable } from "node:stream";
 import { Changes } from "../../../core/changes.ts";
@@ -54,9 +54,10 @@ export class SupervisedProgram {
     if (start <= this.state.start) return;
     if (this.isRunning) throw new Error(`start ${this.state.start} is still running`);
     const { folder } = this.#context;
-    for (const { path, content, encoding } of files) {
+    for (const { path, content, encoding, mode } of files) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), content, encoding);
+      if (mode !== undefined) chmodSync(join(folder, path), mode);
     }
     const cwd = join(folder, inner);
     mkdirSync(cwd, { recursive: true });

@@ -24,16 +24,16 @@ export function folderEntry(path: string, mode: number, owner: number): TarEntry
   return { path, mode, owner, size: 0, bytes: [] };
 }
 
-/** Yields entries for files that everyone can read, each after its parent folders. */
+/** Yields entries for files that everyone can read by default, each after its parent folders. */
 export function* fileEntries(files: readonly RenderedFile[], owner: number): Generator<TarEntry> {
   const made = new Set<string>();
-  for (const { path, content } of files) {
+  for (const { path, content, mode = 0o644 } of files) {
     for (const folder of parentFolders(path)) {
       if (!made.has(folder)) yield folderEntry(`${folder}/`, 0o755, owner);
       made.add(folder);
     }
     const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
-    yield { path, mode: 0o644, owner, size: bytes.length, bytes: [bytes] };
+    yield { path, mode, owner, size: bytes.length, bytes: [bytes] };
   }
 }
 

@@ -10,19 +10,18 @@ import { type InscribeOp, inscriptionId, type LogosOp } from "../transactions/tr
 const tipSchema = v.object({ lib: hex32Schema, tip: hex32Schema, slot: u64Schema, height: u64Schema });
 const online = (isOnline: boolean): ChainInfo["mode"] => (isOnline ? "Online" : "Bootstrapping");
 
+const startedOnline = v.object({ Started: v.literal("Online") });
+
 /** Different releases report the chain's state in three different formats. */
 const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.union([
   v.pipe(
     v.object({
       cryptarchia_info: v.object({ ...tipSchema.entries, state: v.optional(v.picklist(["Online", "Bootstrapping"])) }),
+      mode: v.optional(v.unknown()),
     }),
-    v.transform(({ cryptarchia_info: { state, ...tip } }) => ({ ...tip, mode: online(state !== "Bootstrapping") })),
-  ),
-  v.pipe(
-    v.object({ cryptarchia_info: tipSchema, mode: v.union([v.string(), v.object({ Started: v.string() })]) }),
-    v.transform(({ cryptarchia_info: tip, mode }) => ({
+    v.transform(({ cryptarchia_info: { state, ...tip }, mode }) => ({
       ...tip,
-      mode: online(typeof mode === "object" && mode.Started === "Online"),
+      mode: online(state ? state === "Online" : mode === undefined || v.is(startedOnline, mode)),
     })),
   ),
   v.pipe(

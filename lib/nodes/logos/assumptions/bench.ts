@@ -34,7 +34,8 @@ export const SOLO = "validator-2";
 
 export const EVERY_RUN = "every run";
 
-const SLOTS = { slotMs: 1_000, f: 0.9, chainStartMs: 0 };
+/** Blocks come as often as every build allows: the lottery of private notes needs an f below 0.632. */
+const SLOTS = { slotMs: 1_000, f: 0.6, chainStartMs: 0 };
 /**
  * The length of an epoch's phases. It makes the first epoch last longer than all checks of a build, because gas prices
  * change between epochs.
@@ -93,6 +94,7 @@ export function keeperFor({ program, chain, clock }: Site): NoteKeeper | undefin
   return program.dialect.notes.keep?.({
     plan: PLAN,
     deployment: parseYaml(chain.deployment, "the deployment file"),
+    genesisId: chain.genesisId,
     clock,
   });
 }

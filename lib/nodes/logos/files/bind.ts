@@ -77,6 +77,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const keeper = notes.keep?.({
     plan,
     deployment: parseYaml(first.chain.deployment, "the deployment file"),
+        genesisId: first.chain.genesisId,
     clock: context.clock ?? systemClock,
   });
   const wipes = new Map<string, number>();

@@ -5,10 +5,9 @@ import type { Json } from "../../../model/json.ts";
 import { encodeInscription, encodeLedgerTx, type JsonNote } from "../../real/transaction.ts";
 import { tagged } from "../../real/yaml.ts";
 import { DECLARE_OPCODE, type Declared, declarationOf, encodeDeclaration } from "../declarations.ts";
-
+import type { KeyedNode } from "../keys.ts";
 import { noteId } from "../transactions/note-id.ts";
 import { domainHash } from "../transactions/transaction.ts";
-import type { KeyedNode } from "./config.ts";
 
 /** The format of a genesis block with open notes. */
 export interface GenesisForm {

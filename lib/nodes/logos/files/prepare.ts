@@ -99,6 +99,11 @@ export async function prepareLogos(
       ({ dialect, sample }) => isAbleTo(dialect, "eras") || sample.deployment.includes("fork_digest"),
     ),
     dialect: first.dialect,
+    lacks: [
+      ...(builds.some(({ dialect }) => isAbleTo(dialect, "eras")) ? [] : (["eras"] as const)),
+      ...(first.dialect.notes.keep ? (["snapshots", "open-notes"] as const) : []),
+    ],
+
     validationErrors: distinct([
       ...(ofProofs.validationErrors ?? []),
       ...chainValidationErrors(builds),

@@ -64,9 +64,13 @@ export class FaultSequence {
     this.#now = this.#faults.length === 0 ? 0 : this.#recovered();
   }
 
+  get hasFaults(): boolean {
+    return this.#faults.length > 0;
+  }
+
   /** The fault that makes the nodes start with an empty disk. A late join is possible only if no fault came before. */
   get arrival(): "join" | "wipe" {
-    return this.#faults.length === 0 && this.#draw.random.int(0, 1) === 0 ? "join" : "wipe";
+    return !this.hasFaults && this.#draw.random.int(0, 1) === 0 ? "join" : "wipe";
   }
 
   /** The time after which the nodes have final blocks. Only a simulation can afford to wait for a large k. */
@@ -87,6 +91,12 @@ export class FaultSequence {
 
   wait(ms: number): this {
     this.#now += ms;
+    return this;
+  }
+
+  /** Waits until this time of the drive, unless earlier faults last longer. */
+  waitUntil(ms: number): this {
+    this.#now = Math.max(this.#now, ms);
     return this;
   }
 

@@ -20,6 +20,7 @@ export const FIRST_ROUND: Round = [
   ["funding-across-cuts"],
   ["blend", "providers"],
   ["other-settings", "transfers", "restarts"],
+  ["eras"],
   ["lone-start"],
   ["bootstrap"],
   ["troubled-download"],

@@ -24,6 +24,7 @@ import { actionsOf } from "../actions.ts";
 import { faultsOf } from "../document.ts";
 import type { Space } from "../space.ts";
 import { possibleFaults } from "../space.ts";
+import { acrossEras, eras } from "./eras.ts";
 import { FaultSequence } from "./fault-sequence.ts";
 import { crowd, withCrowd } from "./network.ts";
 import * as outages from "./outages.ts";
@@ -279,6 +280,7 @@ const SMALLEST = new Map<Theme, Add>([
       withChain(document, { blend: { ...DEFAULT_BLEND, providers: LEAST_PROVIDERS } }),
     ),
   ],
+  [eras, (document, draw) => acrossEras(document, draw, [1, 2], "stop")],
   [otherSettings, usual(otherSettings)],
   [
     crowd,

@@ -1,5 +1,6 @@
 import { badLinks, badTime, messages, newcomers, partitions, restarts, transfers } from "./basic.ts";
 import { blobs } from "./blobs.ts";
+import { eras } from "./eras.ts";
 import { longChain } from "./long-chain.ts";
 import { crowd, lowLimits, unevenStakes } from "./network.ts";
 import {
@@ -68,6 +69,7 @@ export const THEMES: readonly Theme[] = [
   badTime,
   badDisks,
   providers,
+  eras,
   initialDownload,
   bootstrap,
   longAbsence,

@@ -65,6 +65,12 @@ test("a payment and one that spends its change can share a block", () => {
   assert.equal(balanceOf(GENESIS, "a"), 100n, "the parent's state stays as it was");
 });
 
+test("a private payment may spend from the oldest root of the window, and the notes of its own transaction", () => {
+  const root = { height: 0, window: 2 };
+  const twice = [pay("a0", note("a1", "a", 100)), pay("a1")].map((one) => ({ ...one, root }));
+  assert.deepEqual(replayed([], [], [tx("t", twice)]).kinds, []);
+});
+
 const BREACHES: Readonly<Record<string, DecodedTx[][]>> = {
   "value-created": [[tx("t", pay("a0", note("x", "a", 101)))]],
   "value-destroyed": [[tx("t", pay("a0", note("x", "a", 99)), 0, true)]],
@@ -75,6 +81,12 @@ const BREACHES: Readonly<Record<string, DecodedTx[][]>> = {
   "spent-unknown-note": [[tx("t", pay("nothing"))]],
   "spent-locked-note": [[tx("t1", DECLARE)], [tx("t2", { type: "deposit", inputs: ["a0"] })]],
   "spent-foreign-note": [[tx("t", { ...pay("a0"), signer: "b" })]],
+  "unknown-root": [[tx("t", { ...pay("a0"), root: { height: null, window: 2 } })]],
+  "root-too-old": [[], [], [], [tx("t", { ...pay("a0"), root: { height: 0, window: 2 } })]],
+  "note-too-young": [
+    [tx("t1", pay("a0", note("a1", "a", 100)))],
+    [tx("t2", { ...pay("a1"), root: { height: 0, window: 2 } })],
+  ],
   "locked-unknown-note": [[tx("t", { ...DECLARE, note: "nothing" })]],
   "channel-forked": [[tx("t1", message("m1", ZERO_ID)), tx("t2", message("m2", ZERO_ID))]],
   "channel-of-another": [[tx("t1", message("m1", ZERO_ID)), tx("t2", message("m2", "m1", "thief"))]],

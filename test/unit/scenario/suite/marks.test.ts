@@ -6,13 +6,7 @@ import type { Settings } from "../../../../lib/plan/inputs.ts";
 import { readName } from "../../../../lib/plan/read.ts";
 import { choiceOf, resolve } from "../../../../lib/plan/resolve.ts";
 import { type ScenarioBuilder, scenario } from "../../../../lib/scenario/builder/scenario.ts";
-import {
-  factsOf,
-  holds,
-  missingNeeds,
-  skipReason,
-  waitsForVersion,
-} from "../../../../lib/scenario/suite/conditions.ts";
+import { factsOf, holds, missingNeeds, skipReason, waitsForBuild } from "../../../../lib/scenario/suite/conditions.ts";
 import { countsAs, markedEnd, testFields } from "../../../../lib/scenario/suite/outcome.ts";
 
 const { registry } = builtIn();
@@ -79,9 +73,9 @@ test("a test's unmet requirement is reported with what it needs and what is avai
   assert.equal(missingNeeds(marks, choice({ nodeKind: "logos" })), undefined);
   const newer = marksOf(network().needs({ version: ">=0.4" }));
   const logos = choice({ nodeKind: "logos" });
-  assert.equal(missingNeeds(newer, logos, "0.3.5"), "it needs version >=0.4, but the nodes have 0.3.5");
-  assert.equal(missingNeeds(newer, logos, "0.4.0-rc.1"), undefined);
-  assert.equal(waitsForVersion(newer, factsOf(logos)), true);
+  assert.equal(missingNeeds(newer, logos, { version: "0.3.5" }), "it needs version >=0.4, but the nodes have 0.3.5");
+  assert.equal(missingNeeds(newer, logos, { version: "0.4.0-rc.1" }), undefined);
+  assert.equal(waitsForBuild(newer, factsOf(logos)), true);
 });
 
 test("an unknown node version neither skips a test nor excuses its failure", () => {

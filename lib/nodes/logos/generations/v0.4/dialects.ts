@@ -41,7 +41,7 @@ function keyFiles({
   return {
     // Steps claim mined rewards themselves, so the node must not claim them first.
     config: { pow: { auto_claim: { targets: [] } }, ...(others.length > 0 && { kms: { backend: { keys } } }) },
-    files: [{ path: "keystore.yaml", content: toYaml(keystore) }],
+    files: [{ path: "keystore.yaml", content: toYaml(keystore), mode: 0o600 }],
   };
 }
 

@@ -23,8 +23,8 @@ export interface Form {
   readonly hasFingerprint: boolean;
 }
 
-/** Room for the largest genesis that a plan may have, and for the reserve that pays the rewards of blocks. */
-const SUPPLY = { most: 10n ** 16n, reserve: 10n ** 15n };
+/** The reserve that pays the rewards of blocks. */
+const RESERVE = 10n ** 15n;
 
 const openingsIn = (operation: Uint8Array, list: Uint8Array): Opening[] =>
   decode(list, "the notes of the genesis", (input) => {
@@ -41,9 +41,12 @@ export function genesisBlock({ messageDomain, hasFingerprint }: Form, order: Gen
     payload: { channel_id: ZERO_ID, inscription: bytesToHex(inscription), parent, signer: ZERO_ID, mini_blocks: [] },
     proof: tagged("ChannelInscribe", { signature: zeros(64), step_proofs: [] }),
   });
+    // The node insists that the genesis accounts for the whole supply.
+  const held = [...order.notes.map(({ value }) => value), ...order.providers.map(() => order.minStake), order.pool];
+  const supply = held.reduce<bigint>((sum, value) => sum + BigInt(value), RESERVE);
   // Both prices of gas start at 1, as in earlier generations.
   const parameters = message(
-    writeOrigin(order).u64(SUPPLY.most).u64(order.pool).u64(SUPPLY.reserve).u64(1).u64(1).finish(),
+    writeOrigin(order).u64(supply).u64(order.pool).u64(RESERVE).u64(1).u64(1).finish(),
     ZERO_ID,
   );
   const list = new Writer().count(order.notes.length, "notes");

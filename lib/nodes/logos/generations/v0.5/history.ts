@@ -100,12 +100,15 @@ export class History {
         caller.find(BLOCK, { id }, options),
         caller.find(BLOCK_EVENTS, { id }, options),
       ]);
-      if (block && block.header.slot > 0) {
-        if (!events) throw new CodedError("NR-NODE-STATE", `${caller.node} has block ${id}, but not its events`);
-        missing.push({ id, block, events: events.flat() });
-        id = block.header.parent_block;
-      } else if (block) this.#states.set(id, { ...this.#genesis, id });
-      else return null;
+      // No node serves its genesis. If the run doesn't know that block's id, it is the parent that the node lacks.
+      if (id === this.#network.genesisId || (!block && this.#network.genesisId === null)) {
+        this.#states.set(id, { ...this.#genesis, id });
+        continue;
+      }
+      if (!block) return null;
+      if (!events) throw new CodedError("NR-NODE-STATE", `${caller.node} has block ${id}, but not its events`);
+      missing.push({ id, block, events: events.flat() });
+      id = block.header.parent_block;
     }
     for (const { id, block, events } of missing.reverse()) {
       state = this.#states.get(id) ?? this.#next(state, id, block, events);
