@@ -30,7 +30,7 @@ export function declarationOf({ bound, keys }: KeyedNode): Provider & { readonly
     service_type: BLEND,
     locators: [blendAddressOf(bound)],
     provider_id: keys.blendSigning.public,
-    zk_id: keys.blend.public,
+    zk_id: keys.zkId,
   };
 }
 

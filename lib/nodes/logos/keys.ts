@@ -46,18 +46,22 @@ export interface NodeKeys {
   /** Owns the notes that pay the node's transaction fees. */
   readonly fees: KeyPair;
   readonly blend: KeyPair;
+  /** Identifies the node in Blend's proofs. It follows directly from the secret of `blend`, under every rule. */
+  readonly zkId: string;
   readonly blendSigning: KeyPair;
 }
 
 /** Derives the keys of a node from the run's public seed. */
 export function nodeKeys(seed: string, name: string, rule?: KeyRule): NodeKeys {
   const bytes = (role: string) => deriveBytes(seed, "logos", name, role);
-  const zk = (role: string) => zkKey(fromLittleEndian(bytes(role)) % FIELD, rule);
+  const zk = (role: string, by = rule) => zkKey(fromLittleEndian(bytes(role)) % FIELD, by);
+  const blend = zk("blend");
   return {
     peer: signingKey(bytes("peer")),
     stake: zk("stake"),
     fees: zk("fees"),
-    blend: zk("blend"),
+    blend,
+    zkId: (rule === "nullifier" ? zk("blend", "direct") : blend).public,
     blendSigning: signingKey(bytes("blend-signing")),
   };
 }

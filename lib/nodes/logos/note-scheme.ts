@@ -1,6 +1,6 @@
 /** How a generation of the node represents money: as open notes, or as commitments and nullifiers. */
 import type { Clock } from "../../core/clock.ts";
-import type { HeaderId, MessageId } from "../../model/chain/types.ts";
+import type { HeaderId, MessageId, NoteId } from "../../model/chain/types.ts";
 import type { Json } from "../../model/json.ts";
 import type { DecodedBlock, LedgerReader, Operation } from "../../model/node/chain-ledger.ts";
 import type { LedgerClient } from "../../model/node/ledger.ts";
@@ -27,7 +27,7 @@ export interface NoteScheme {
 
 export interface KeptNetwork {
   readonly plan: NetworkPlan;
-    readonly deployment: Json;
+  readonly deployment: Json;
   /** Null if another tool has made the genesis. */
   readonly genesisId: HeaderId | null;
   readonly clock: Clock;
@@ -39,6 +39,8 @@ export interface NoteKeeper {
   connect(caller: Caller): void;
   /** Records that a node has lost its stored state. */
   forget(node: string): void;
+  /** Returns the note that an input of a transfer stands for. */
+  noteOf(input: string): NoteId;
   client(caller: Caller, open: NodeClient): Partial<NodeClient>;
   ledger(caller: Caller, open: LedgerClient): Partial<LedgerClient>;
   operations(caller: Caller, open: OperationsClient): Partial<OperationsClient>;

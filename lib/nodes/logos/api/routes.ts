@@ -110,6 +110,16 @@ export const fundedSchema = v.object({
   transfer_proof: v.unknown(),
 });
 
+const messagesSchema = v.object({ tip_message: hex32Schema });
+/** A node that has several kinds of channel names the kind. */
+const channelSchema = v.union([
+  messagesSchema,
+  v.pipe(
+    v.object({ Channel: messagesSchema }),
+    v.transform(({ Channel }) => Channel),
+  ),
+]);
+
 /** The routes of `logos-blockchain-node` that differ from those of the embedded node. */
 export const LOGOS_ROUTES = {
   info: get("/cryptarchia/info", infoSchema),
@@ -130,7 +140,7 @@ export const LOGOS_ROUTES = {
   block: get("/cryptarchia/blocks/{id}", blockSchema),
   finalBlocks: get("/cryptarchia/blocks", v.array(v.object({ header: v.object({ id: hex32Schema }) }))),
   /** Returns 404 for a channel without messages. */
-  channel: get("/channel/{id}", v.object({ tip_message: hex32Schema })),
+  channel: get("/channel/{id}", channelSchema),
   /** Returns 404 for a key that isn't in the node's wallet. */
   balance: get("/wallet/{pk}/balance", v.object({ balance: u64Schema })),
   notes: get("/wallet/{pk}/balance", v.object({ notes: v.record(hex32Schema, u64Schema) })),

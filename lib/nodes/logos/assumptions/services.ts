@@ -25,7 +25,7 @@ import { findIn, noteOf } from "./included.ts";
 import { balance, transfer } from "./transactions.ts";
 
 async function declarationOf(bench: Bench, node: string) {
-  return (await bench.leader.client.declarations?.())?.find(({ zkId }) => zkId === keysOf(bench, node).blend.public);
+  return (await bench.leader.client.declarations?.())?.find(({ zkId }) => zkId === keysOf(bench, node).zkId);
 }
 
 const listed = assume("GET /mantle/sdp/declarations", "Blend, ledger", [grows, providers], async (bench) => {

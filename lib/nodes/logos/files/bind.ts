@@ -63,7 +63,9 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   let chainLedger: ChainLedger | undefined;
   const listeners: ((funding: Funding) => void)[] = [];
   const onFunded = (listener: (funding: Funding) => void) => void listeners.push(listener);
-  const tell = (funding: Funding) => {
+  const tell = (said: Funding) => {
+    const funding = keeper && said.type === "chosen" ? { ...said, inputs: said.inputs.map(keeper.noteOf) } : said;
+
     for (const listener of listeners) listener(funding);
   };
   /** The build with which each node was last started. */
@@ -77,7 +79,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const keeper = notes.keep?.({
     plan,
     deployment: parseYaml(first.chain.deployment, "the deployment file"),
-        genesisId: first.chain.genesisId,
+    genesisId: first.chain.genesisId,
     clock: context.clock ?? systemClock,
   });
   const wipes = new Map<string, number>();

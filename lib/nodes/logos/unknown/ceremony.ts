@@ -109,7 +109,7 @@ function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedN
   const declared = nodes.slice(0, providersOf(plan).length);
   // Give a provider's stake to its Blend key, because the tool locks a note that this key owns.
   const holders = notesOf(plan, nodes, rule).map(({ pk, value }, index) => ({
-    zk_id: declared[index]?.keys.blend.public ?? pk,
+    zk_id: declared[index]?.keys.zkId ?? pk,
     stake: Number(value),
   }));
   const faucets = FAUCET_FLAGS.filter((flag) => flag in samples).map((flag) => {

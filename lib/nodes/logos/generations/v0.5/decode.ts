@@ -2,12 +2,12 @@
 import * as v from "valibot";
 import { hexToBytes } from "../../../../core/bytes.ts";
 import { hex32Schema, u64Schema } from "../../../../model/chain/json.ts";
-import type { Hex32 } from "../../../../model/chain/types.ts";
+import { type Hex32, ZERO_ID } from "../../../../model/chain/types.ts";
 import { LEDGER_PARTS, type NewNote, type Operation, type SpentRoot } from "../../../../model/node/chain-ledger.ts";
 import type { LedgerEvent } from "../../../../model/node/node-services.ts";
 import { providerSchema } from "../../api/decode.ts";
 import { idOfDeclaration, knownIdsOf } from "../../declarations.ts";
-import { costOf, encodeMessage, messageId } from "./encoding.ts";
+import { CONFIGURE, costOf, encodeMessage, messageId } from "./encoding.ts";
 import type { Notebook } from "./notebook.ts";
 
 const ids = v.array(hex32Schema);
@@ -39,6 +39,7 @@ export const openingSchema = v.object({
   public_key: hex32Schema,
   stake_public_key: hex32Schema,
 });
+const openedSchema = v.object({ parent: v.literal(ZERO_ID), keys: v.strictTuple([hex32Schema]) });
 const activitySchema = v.object({ declaration_id: hex32Schema, nonce: u64Schema });
 const stakeSchema = v.object({ inputs: ids, commitment_merkle_root: hex32Schema, amount: u64Schema });
 
@@ -52,16 +53,18 @@ export interface RawOp {
   readonly payload?: unknown;
 }
 
+const opensChannel = ({ opcode, payload }: RawOp) => opcode === CONFIGURE && v.is(openedSchema, payload);
+
 /** Returns the gas and bytes of a transaction of messages and one transfer; null for any other. */
 export function costIn(ops: readonly RawOp[]): ReturnType<typeof costOf> | null {
   const messages = ops.flatMap(({ opcode, payload }) => {
     const read = opcode === 17 && v.safeParse(messageSchema, payload);
-    return read && read.success ? read.output.inscription.length : [];
+    return read && read.success ? read.output : [];
   });
   const [transfer] = ops.flatMap(({ opcode, payload }) =>
     opcode === 0 && v.is(transferSchema, payload) ? payload : [],
   );
-  if (!transfer || messages.length + 1 !== ops.length) return null;
+  if (!transfer || messages.length + 1 !== ops.filter((op) => !opensChannel(op)).length) return null;
   return costOf({ inputs: transfer.inputs.length, outputs: transfer.outputs.length, messages });
 }
 
@@ -112,8 +115,8 @@ export function decodeOp({ opcode, payload }: RawOp, reading: Reading): { operat
     return { operations: [{ type: "deposit", inputs: spent(payload.inputs) }, declared] };
   if (opcode === 34 && v.is(activitySchema, payload))
     return { operations: [{ type: "activity", declaration: payload.declaration_id, nonce: payload.nonce }] };
-  // The note of a mined reward comes from the transaction's event.
-  if (opcode === 64) return { operations: [] };
+  // The note of a mined reward comes from the transaction's event, and the model opens a channel with its first message.
+  if (opcode === 64 || opensChannel({ opcode, payload })) return { operations: [] };
   return { operations: [{ type: "unknown", name: `opcode ${opcode}`, touches: LEDGER_PARTS }] };
 }
 

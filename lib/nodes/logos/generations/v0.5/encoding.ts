@@ -1,6 +1,13 @@
 /** The hashes, bytes and gas of transactions with private notes. */
 import { Writer } from "../../../../model/chain/encoding.ts";
-import type { ChannelId, Hex32, MessageId, NoteId, NotePublicKey } from "../../../../model/chain/types.ts";
+import {
+  type ChannelId,
+  type Hex32,
+  type MessageId,
+  type NoteId,
+  type NotePublicKey,
+  ZERO_ID,
+} from "../../../../model/chain/types.ts";
 import { elementFromHex, elementHex, elementOf } from "../../../real/keys.ts";
 import { FIELD, poseidon2 } from "../../../real/poseidon2.ts";
 import { encodeInscription } from "../../../real/transaction.ts";
@@ -83,6 +90,8 @@ export function encodeTransfer({ inputs, outputs, commitment_merkle_root, excess
   return out.id(commitment_merkle_root).u64(excess_value).finish();
 }
 
+export const CONFIGURE = 16;
+
 interface Message {
   readonly channel: ChannelId;
   readonly parent: MessageId;
@@ -98,23 +107,43 @@ export function encodeMessage({ channel, parent, inscription, signer }: Message)
     .finish();
 }
 
+/**
+ * Returns the operation that creates a channel for one signer. A channel must exist before its first message, so this
+ * goes before that message, in the same transaction.
+ */
+export function channelOpening({ channel, signer }: Pick<Message, "channel" | "signer">) {
+  return {
+    opcode: CONFIGURE,
+    bytes: new Writer().id(channel).id(ZERO_ID).u16(1).id(signer).u32(0).u32(0).u16(1).finish(),
+    payload: {
+      channel,
+      parent: ZERO_ID,
+      keys: [signer],
+      posting_timeframe: 0,
+      posting_timeout: 0,
+      configuration_threshold: 1,
+    },
+  };
+}
+
 export const messageId = (domain: string, encoded: Uint8Array): MessageId => domainHash(domain, encoded);
 
 /** The numbers that decide the cost of a transaction with messages and one transfer. */
 export interface Shape {
   readonly inputs: number;
   readonly outputs: number;
-  /** The length of each message. */
-  readonly messages: readonly number[];
+  readonly messages: readonly Pick<Message, "inscription" | "parent">[];
 }
 
 /** The fixed sizes of a transaction, and of each operation with its opcode and proof. */
-const BYTES = { head: 33, transfer: 171, message: 167, note: 32 };
+const BYTES = { head: 33, transfer: 171, message: 167, opening: 111, note: 32 };
 
 export function costOf({ inputs, outputs, messages }: Shape): { readonly gas: number; readonly bytes: number } {
-  const ofMessages = messages.reduce((sum, length) => sum + BYTES.message + length, 0);
-  const bytes = BYTES.head + BYTES.transfer + BYTES.note * (inputs + outputs) + ofMessages;
+  const openings = messages.filter(({ parent }) => parent === ZERO_ID).length;
+  const ofMessages = messages.reduce((sum, { inscription }) => sum + BYTES.message + inscription.length, 0);
+  const bytes = BYTES.head + BYTES.transfer + BYTES.note * (inputs + outputs) + ofMessages + openings * BYTES.opening;
   const spending = GAS.transfer + GAS.proof + inputs * GAS.nullifier + outputs * GAS.commitment;
-  const writing = messages.length * (GAS.channel_inscribe + GAS.signature);
+  const writing =
+    messages.length * (GAS.channel_inscribe + GAS.signature) + openings * (GAS.channel_config + GAS.note_set);
   return { gas: spending + writing + Math.floor((GAS.kilobyte * bytes) / 1_000), bytes };
 }

@@ -42,8 +42,6 @@ const LISTED = get(
 );
 
 const sumOf = (notes: readonly { readonly value: number | bigint }[]) => sumBy(notes, ({ value }) => Number(value));
-const lengthsOf = (messages: readonly Pick<Message, "inscription">[]) =>
-  messages.map(({ inscription }) => inscription.length);
 const messagesOf = (message: TxDraft["message"]): Message[] =>
   message ? [{ type: "message", ...message, signer: channelSigner() }] : [];
 
@@ -123,7 +121,7 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
         for (let count = 1; count <= Math.min(MOST_INPUTS, notes.length); count++) {
           const inputs = notes.slice(0, count);
           const parts = outputs.length <= SPREAD && 2 * sumOf(inputs) > sumOf(all) ? SPREAD : 1;
-          const fee = feeOf({ inputs: count, outputs: outputs.length + parts, messages: lengthsOf(messages) });
+          const fee = feeOf({ inputs: count, outputs: outputs.length + parts, messages });
           const rest = sumOf(inputs) - sumOf(outputs) - fee;
           const part = rest > 100 * fee ? Math.floor(rest / parts) : rest;
           const values =
@@ -202,7 +200,7 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
     const minFee = least({
       inputs: inputs.length,
       outputs: proved.payload.outputs.length,
-      messages: lengthsOf(messages),
+      messages,
     });
     const [written] = messages;
     return {
@@ -213,6 +211,7 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
   return {
     connect: (caller) => prover.connect(caller),
     forget: (node) => book.forget(node),
+    noteOf: (nullifier) => book.spentBy(nullifier)?.id ?? nullifier,
 
     client: (caller, { market }) => ({
       balance: async (pk, options) =>
@@ -268,10 +267,7 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
       async prices(signal) {
         const prices = await caller.call(PRICES, {}, { signal });
         return ({ inputs, outputs, message }) =>
-          feesOf(
-            costOf({ inputs: inputs.length, outputs: outputs.length, messages: lengthsOf(messagesOf(message)) }),
-            prices,
-          );
+          feesOf(costOf({ inputs: inputs.length, outputs: outputs.length, messages: messagesOf(message) }), prices);
       },
       async sign({ inputs, outputs, message, deposit }, _author, signal) {
         const [written] = messagesOf(message);
@@ -300,7 +296,7 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
           return feeOf({
             inputs: count("inputs"),
             outputs: count("outputs"),
-            messages: lengthsOf(acts.filter((act) => act.type === "message")),
+            messages: acts.filter((act) => act.type === "message"),
           });
         };
       },

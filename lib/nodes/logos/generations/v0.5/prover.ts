@@ -27,7 +27,7 @@ import type { KeptNetwork } from "../../note-scheme.ts";
 import { encodeProof } from "../../transactions/binary.ts";
 import { idOfTransaction } from "../../transactions/transaction.ts";
 import { transferSchema } from "./decode.ts";
-import { encodeMessage, encodeTransfer, openingOf, type TransferPayload } from "./encoding.ts";
+import { channelOpening, encodeMessage, encodeTransfer, openingOf, type TransferPayload } from "./encoding.ts";
 import type { History, NoteState } from "./history.ts";
 import { isKnownTo, type KeptNote, type Notebook } from "./notebook.ts";
 
@@ -238,7 +238,7 @@ export class Prover {
     const request = {
       tip,
       tx_builder: {
-        mantle_tx: { ops: messages.map(jsonOf) },
+        mantle_tx: { ops: messages.flatMap(operationsOf).map(jsonOf) },
         funding_inputs: inputs?.notes.map(({ opening, nullifier }) => ({ note: opening, nullifier })) ?? [],
         funding_outputs: outputs.map(({ opening }) => opening),
         funding_root: inputs?.root ?? ZERO_ID,
@@ -284,20 +284,18 @@ export class Prover {
   ): Promise<BuiltTx> {
     const { fork_digest, payload, proof } = proved;
     this.#lastProof = proof;
-    const encoded = [
-      ...messages.map((act) => ({ opcode: 17, bytes: encodeMessage({ ...act, signer: act.signer.key }) })),
-      { opcode: 0, bytes: encodeTransfer(payload) },
-    ];
+    const written = messages.flatMap(operationsOf);
+    const encoded = [...written, { opcode: 0, bytes: encodeTransfer(payload), payload }];
     const id = idOfTransaction({ fork_digest }, encoded);
     const signed = (signer: Message["signer"]) => ({
       ChannelInscribe: { signature: bytesToHex(signer.sign(hexToBytes(id))), step_proofs: [] },
     });
     const last = wrongProof === "none" ? [] : [wrongProof ? signed(wrongProof) : proof];
-    const ops_proofs = [...messages.map(({ signer }) => signed(signer)), ...last];
+    const ops_proofs = [...written.map(({ signer }) => (signer ? signed(signer) : UNSIGNED)), ...last];
     await this.#announce(outputs);
     return {
       id,
-      body: { mantle_tx: { fork_digest, ops: [...messages.map(jsonOf), { opcode: 0, payload }] }, ops_proofs },
+      body: { mantle_tx: { fork_digest, ops: encoded.map(jsonOf) }, ops_proofs },
       binary: () =>
         concatBytes(
           hexToBytes(fork_digest),
@@ -351,13 +349,21 @@ function isOversized(messages: readonly Message[], outputs: readonly KeptNote[])
   );
 }
 
-function jsonOf({ channel, inscription, parent, signer }: Message): object {
-  const payload = {
-    channel_id: channel,
-    inscription: bytesToHex(inscription),
-    parent,
-    signer: signer.key,
-    mini_blocks: [],
-  };
-  return { opcode: 17, payload };
+interface Written {
+  readonly opcode: number;
+  readonly bytes: Uint8Array;
+  readonly payload: object;
+  readonly signer?: Message["signer"];
+}
+
+/** The proof of the operation that creates a channel, which nobody owns yet. */
+const UNSIGNED = { ChannelMultiSigProof: { signatures: {} } };
+
+const jsonOf = ({ opcode, payload }: Written) => ({ opcode, payload });
+
+function operationsOf({ channel, inscription, parent, signer }: Message): Written[] {
+  const message = { channel, inscription, parent, signer: signer.key };
+  const payload = { channel_id: channel, inscription: bytesToHex(inscription), parent, signer: signer.key };
+  const writing = { opcode: 17, bytes: encodeMessage(message), payload: { ...payload, mini_blocks: [] }, signer };
+  return parent === ZERO_ID ? [channelOpening(message), writing] : [writing];
 }
