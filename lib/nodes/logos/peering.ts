@@ -1,7 +1,6 @@
 import { type Binding, type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import { quic } from "../real/network.ts";
-import type { NodeDialect } from "./dialect.ts";
 
 /** Returns true if the nodes must keep to the addresses that they were given: those of neighbours, or of relays. */
 export function isConfined({ topology: { nodes } }: Plan, binding: Binding): boolean {
@@ -42,7 +41,12 @@ export function downloadConfig(peerIds: readonly string[]): Json {
  * Returns the settings that keep a node from finding peers by itself.
  * @param dialled the neighbours that it dials when it starts
  */
-export function peeringConfig(dialect: NodeDialect, binding: Binding, node: string, dialled: readonly string[]): Json {
+export function peeringConfig(
+  dialect: { peerSearch(seconds: number): Json },
+  binding: Binding,
+  node: string,
+  dialled: readonly string[],
+): Json {
   const { relay } = boundNode(binding, node);
   const swarm = {
     ...(relay && { host: relay.from }),

@@ -113,7 +113,7 @@ export async function ledgerMismatch(
     const other = [...(said.notes?.keys() ?? [])].find((id) => !notes.some((note) => note.id === id));
     return unequal(`the id of a note of ${account.name}`, other ?? "none", missing.id);
   }
-  const message = knowsIds && chainLedger.genesis.find((operation) => operation.type === "message");
+  const message = knowsIds && chainLedger.genesis.findLast((operation) => operation.type === "message");
   const tip = message && (await reader.channelTip?.(message.channel, call));
   return message && tip ? unequal("the id of the genesis's message", tip, message.id) : null;
 }
