@@ -200,6 +200,14 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: ["0.4.4"],
   },
   {
+    id: "malformed-claim-accepted",
+    title: "a claim of mined rewards with an unreadable address counts as one without an address",
+    expectation: "odd-requests",
+    kind: "malformed-accepted",
+    where: { route: "POST /pow/claim" },
+    confirmedIn: ["0.4.4"],
+  },
+  {
     id: "zero-transfer",
     title: "a transfer of 0 makes the node panic and exit",
     expectation: "odd-requests",

@@ -37,12 +37,18 @@ export const logosPeer: PeerRules = {
 };
 
 /** Returns the rules for one build. */
-export function peerFor({ downloads, notes }: Pick<NodeDialect, "downloads" | "notes">): PeerRules {
-  const { "false-signature": _, "uncle-with-false-signature": _uncle, ...unsigned } = FORGES;
+export function peerFor({ downloads, notes, checksHeaderFirst }: NodeDialect): PeerRules {
+  const wrongRoot = FORGES["wrong-body-root"];
+  // Our false proof would hide the wrong root. The case `changed-body` tests the same rule with a true header.
+  const forges = {
+    ...FORGES,
+    ...(checksHeaderFirst && wrongRoot && { "wrong-body-root": { ...wrongRoot, only: "gossip" as const } }),
+  };
+  const { "false-signature": _, "uncle-with-false-signature": _uncle, ...unsigned } = forges;
   return {
     ...logosPeer,
     contactOf: (node) => ({ ...logosPeer.contactOf(node), protocol: "libp2p", encoding: downloads }),
     // The proof of a private note signs the header, which has no signature to forge.
-    ...(notes.keep && { forges: unsigned }),
+    forges: notes.keep ? unsigned : forges,
   };
 }

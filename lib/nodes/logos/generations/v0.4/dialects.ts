@@ -87,6 +87,7 @@ const OWN_CHAIN: Dialect = {
   ...OF_0_3,
   abilities: ["fees", "uncles", "mining", "eras"],
   namesVersion: true,
+  checksHeaderFirst: true,
   keyFiles,
   genesis: (order) => genesisBlock({ ...FORM, hasFork: true }, order),
   deployment: deployment((plan) => tagged("V2", parametersWith(plan, ECONOMY))),

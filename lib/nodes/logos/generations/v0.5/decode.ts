@@ -55,12 +55,16 @@ export interface RawOp {
 
 const opensChannel = ({ opcode, payload }: RawOp) => opcode === CONFIGURE && v.is(openedSchema, payload);
 
-/** Returns the gas and bytes of a transaction of messages and one transfer; null for any other. */
-export function costIn(ops: readonly RawOp[]): ReturnType<typeof costOf> | null {
-  const messages = ops.flatMap(({ opcode, payload }) => {
+export function messagesIn(ops: readonly RawOp[]): v.InferOutput<typeof messageSchema>[] {
+  return ops.flatMap(({ opcode, payload }) => {
     const read = opcode === 17 && v.safeParse(messageSchema, payload);
     return read && read.success ? read.output : [];
   });
+}
+
+/** Returns the gas and bytes of a transaction of messages and one transfer; null for any other. */
+export function costIn(ops: readonly RawOp[]): ReturnType<typeof costOf> | null {
+  const messages = messagesIn(ops);
   const [transfer] = ops.flatMap(({ opcode, payload }) =>
     opcode === 0 && v.is(transferSchema, payload) ? payload : [],
   );

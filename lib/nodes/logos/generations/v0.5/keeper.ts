@@ -20,7 +20,7 @@ import type { KeptNetwork, NoteKeeper } from "../../note-scheme.ts";
 import { reserved } from "../../transactions/acts.ts";
 import { atLatestBlock } from "../../transactions/late-wallet.ts";
 import { transactionsSchema } from "../../transactions/operations.ts";
-import { costIn } from "./decode.ts";
+import { costIn, messagesIn } from "./decode.ts";
 import { costOf, encodeMessage, messageId, type Shape } from "./encoding.ts";
 import { History, type NoteState } from "./history.ts";
 import { isKnownTo, type KeptNote, NOBODY, Notebook } from "./notebook.ts";
@@ -213,7 +213,20 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
     forget: (node) => book.forget(node),
     noteOf: (nullifier) => book.spentBy(nullifier)?.id ?? nullifier,
 
-    client: (caller, { market }) => ({
+    client: (caller, { market, outline }) => ({
+      async outline(id, options) {
+        const read = await outline(id, options);
+        if (!read?.messages.length) return read;
+        // The answer doesn't say by which rule its messages get their ids, so the common reader has assumed an older one.
+        const block = await caller.find(USAGE, { id }, options);
+        const written = block && messagesIn(block.transactions.flatMap(({ mantle_tx }) => mantle_tx.ops));
+        const messages = written?.map((one) => ({
+          channel: one.channel,
+          id: messageId(messageDomain, encodeMessage(one)),
+          blob: null,
+        }));
+        return messages ? { ...read, messages } : null;
+      },
       balance: async (pk, options) =>
         book.holds(caller.node, pk) ? (await holdingsOf(caller, pk, options)).balance : null,
       wallet: {
