@@ -41,7 +41,8 @@ export const MINING_PHRASES: readonly Phrase[] = onLogos(
   }),
   acting("claim {transaction} batched at least {int} PoW rewards on node {node}", async (stage, claim, least, on) => {
     const operations = await on.operations(await blockOf(stage, claim, on));
-    const claims = operations.filter(({ tx, type }) => tx === claim.id && type === "work-claim");
+    // Since leaders claim no rewards any more, the claims of miners have their opcode.
+    const claims = operations.filter(({ tx, type }) => tx === claim.id && type.endsWith("-claim"));
     stage.steps.expect(claims.length, "the number of rewards that it claims").toBeGreaterThanOrEqual(least);
   }),
 

@@ -106,11 +106,26 @@ async function drain(stage: Stage, holder: Holder, to: Recipient): Promise<void>
   const { wallet } = holder;
   const via = holder.isOwn ? holder.home : await stage.bestNode(holder);
   const notes = await wallet.notes({ on: via, promised: false });
-  const { maxInputs, hasFees } = must(ctx.nodeKind.chain?.namedWallets?.(ctx.plan), "the rules of wallets");
+  const rules = must(ctx.nodeKind.chain?.namedWallets?.(ctx.plan), "the rules of wallets");
+  const ledger = rules.at(
+    must(
+      ctx.cluster.running().find(({ planned }) => planned.name === via.name),
+      via.name,
+    ).client,
+  );
+  // Only a node itself can spend the private notes of its rewards, and its wallet always keeps some change.
+  const isByNode = holder.isOwn && stage.cast.inLogos;
+  const outputs = Array.from({ length: isByNode ? PRIVATE_OUTPUTS : 1 }, () => ({ pk: wallet.key, value: 1 }));
   const sweeps: KnownTransaction[] = [];
-  for (const spend of Map.groupBy(notes, (_, index) => Math.floor(index / maxInputs)).values()) {
-    const fee = hasFees ? (await wallet.prepare.sweep(to, { via, spend, fee: 0 })).minFee : 0;
-    if (fee < total(spend)) sweeps.push(await wallet.sweep(to, { via, spend, fee }));
+  for (const spend of Map.groupBy(notes.toReversed(), (_, index) => Math.floor(index / rules.maxInputs)).values()) {
+    const inputs = spend.map((note) => ({ ...note, pk: wallet.key }));
+    const fee = rules.hasFees ? (await ledger.prices(ctx.signal))({ inputs, outputs }).least : 0;
+    if (fee >= total(spend)) continue;
+    sweeps.push(
+      await (isByNode
+        ? transferFunds(stage, via, [wallet], to, total(spend) - fee)
+        : wallet.sweep(to, { via, spend, fee })),
+    );
   }
   if (sweeps.length === 0) return record(`the rest of ${holder.name}`, moneyText(stage.cast, total(notes)));
   holder.sent.push(...sweeps);
