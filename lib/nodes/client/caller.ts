@@ -77,13 +77,13 @@ export class Caller {
     try {
       return { value: readAnswer(route, response.text) };
     } catch (error) {
-      const known = this.transport.onUnknownValue && readKnownParts<A>(route, response.text);
+      const known = this.transport.onUnknownValue && readKnownParts(route, response.text);
       if (known) {
         this.transport.onUnknownValue?.(
           `${method} ${route.path}`,
           unknownForm(route, response.text) ?? errorText(error),
         );
-        return known;
+        return { value: known.value as A };
       }
       const difference = this.tellForm(route, response.text);
       // If a route has several response formats, the schema's error doesn't name a field. Report how the response

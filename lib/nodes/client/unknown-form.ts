@@ -36,13 +36,13 @@ export function unknownForm({ answer }: AnswerForm, text: string): string | null
  * Reads an answer without the values that its route doesn't know. For each, it leaves out the smallest part that the
  * route can do without. Returns null if the answer lacks a field, or if the route needs one of those values.
  */
-export function readKnownParts<A>({ answer }: AnswerForm, text: string): { readonly value: A } | null {
+export function readKnownParts({ answer }: AnswerForm, text: string): { readonly value: unknown } | null {
   const json = v.safeParse(v.pipe(v.string(), v.parseJson()), text);
   if (!answer.codec || !json.success) return null;
   const tried = new Set<string>();
   for (;;) {
     const read = v.safeParse(answer.codec.schema, json.output);
-    if (read.success) return { value: read.output as A };
+    if (read.success) return { value: read.output };
     for (const { issue, path } of read.issues.map((one) => deepest(one, []))) {
       // A part that is still wrong after it was left out is required, so leave out what contains it.
       const isKey = issue.path?.at(-1)?.origin === "key" && issue.input !== undefined;

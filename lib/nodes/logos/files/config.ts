@@ -6,7 +6,7 @@ import { quic } from "../../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../../real/tracing.ts";
 import { tagged } from "../../real/yaml.ts";
 import type { KeyRing, MetricsForm, NodeDialect } from "../dialect.ts";
-import type { KeyedNode, NodeKeys } from "../keys.ts";
+import type { KeyedNode } from "../keys.ts";
 
 /** Nothing listens at this address, so the node counts slots with its own timer. */
 const NO_TIME_SERVER = "127.0.0.1:1";

@@ -10,7 +10,6 @@ import { unsupported } from "../../real/restrictions.ts";
 import { type Tracing, tracingOf } from "../../real/tracing.ts";
 import { type Build, findBuilds, labelOf } from "../builds.ts";
 import { isAbleTo, type NodeDialect } from "../dialect.ts";
-import type { NoteScheme } from "../note-scheme.ts";
 import { findProgram } from "../program.ts";
 import { type CopyTools, chooseProofs } from "../proofs.ts";
 import { type ReleaseLimits, releaseLimits } from "../release-limits.ts";

@@ -34,9 +34,10 @@ export const KNOWN_RELEASES = `${[...RELEASES.keys()][0]} to ${[...RELEASES.keys
  * The formats of a node's own files. They are tried on a build if nomos-run doesn't write that build's genesis and
  * deployment file itself. Newer builds also read older formats, so the newest comes first.
  */
-export const NODE_DIALECTS: readonly NodeDialect[] = [MASTER, V0_4, V0_3_3, V0_3_0].map(
-  ({ abilities: _, genesis: _genesis, deployment: _deployment, continues: _continues, ...own }) => own,
-);
+export const NODE_DIALECTS: readonly NodeDialect[] = [MASTER, V0_4, V0_3_3, V0_3_0].map((dialect) => {
+  const { abilities: _, genesis: _genesis, deployment: _deployment, continues: _continues, ...own } = dialect;
+  return own;
+});
 
 /** Removes the `v` that tags begin with, and the commit or date that a build may add. */
 export const bareVersion = (version: string) => version.replace(/^v|[\s+].*$/g, "");

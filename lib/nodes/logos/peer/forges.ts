@@ -86,7 +86,8 @@ const unsigned = (signed: SignedHeader) => ({ ...signed, signature: flipped(sign
  * allowed window, which can be as short as one slot.
  */
 const nearUncle = (material: Material) => resigned(material, { parent: material.block.id });
-const ofUncle = (why: string) => new RegExp(`InvalidUncle \\{.{0,200} reason: ${why}`);
+/** Older builds log the name of an uncle's flaw, and newer ones describe it. */
+const ofUncle = (name: string, words = name) => new RegExp(`Invalid ?[Uu]ncle .{0,200}(?: reason: ${name}|: ${words})`);
 
 /**
  * Defines a forged block whose proof is invalid too. Only the reason in the node's log can confirm that the node
@@ -113,10 +114,10 @@ export const FORGES: PeerRules["forges"] = {
     parent: block.id,
     slot: block.slot + FAR_SLOTS,
   })),
-  "slot-of-parent": hidden(/InvalidSlot/, ({ block }) => ({ parent: block.id })),
+  "slot-of-parent": hidden(/InvalidSlot|slot after the parent/, ({ block }) => ({ parent: block.id })),
   // Send this block only by download, because the node silently drops every gossiped block whose slot isn't after the
   // last final slot.
-  "slot-zero": downloaded(/Expected a non-genesis slot/, () => ({ slot: 0 })),
+  "slot-zero": downloaded(/Expected a non-genesis slot|slot after the parent/, () => ({ slot: 0 })),
   "wrong-body-root": hidden(/NoMatchingReconstruction|Body root mismatch/, ({ random }) => ({
     root: randomId(random),
   })),
@@ -126,12 +127,15 @@ export const FORGES: PeerRules["forges"] = {
   "oversized-body": downloaded(/Total storage size \d+ exceeds/, (material) => ({
     txs: [0, 1].map(() => message(material, ECONOMY.max_transactions_size / 2)),
   })),
-  "uncle-on-chain": hidden(ofUncle("OnChain"), ({ block }) => ({ ...childOf(block), uncles: [partsOf(block)] })),
-  "uncle-not-older": hidden(ofUncle("NotStrictlyOlder"), (material) => ({
+  "uncle-on-chain": hidden(ofUncle("OnChain", "on the chain"), ({ block }) => ({
+    ...childOf(block),
+    uncles: [partsOf(block)],
+  })),
+  "uncle-not-older": hidden(ofUncle("NotStrictlyOlder", "not strictly older"), (material) => ({
     ...childOf(material.block),
     uncles: [resigned(material, childOf(material.block))],
   })),
-  "uncle-of-other-chain": hidden(ofUncle("ParentNotOnChain"), ({ block, parent }) => ({
+  "uncle-of-other-chain": hidden(ofUncle("ParentNotOnChain", "parent not on the chain"), ({ block, parent }) => ({
     ...childOf(block),
     parent: parent.parent,
     uncles: [partsOf(block)],
@@ -142,15 +146,18 @@ export const FORGES: PeerRules["forges"] = {
   })),
   // The pattern must match every log line that blames an uncle's proof. Otherwise the test would conclude that the node
   // had skipped this rule.
-  "uncle-with-false-proof": hidden(/reason: InvalidProof/, (material) => ({
+  "uncle-with-false-proof": hidden(/reason: InvalidProof|: invalid uncle header/, (material) => ({
     ...childOf(material.block),
     uncles: [nearUncle(material)],
   })),
-  "too-many-uncles": downloaded(/Error while fetching blocks: .{0,200}Item count \d+ exceeds/, ({ block }) => ({
-    ...childOf(block),
-    parent: block.parent,
-    uncles: Array.from({ length: ECONOMY.max_uncles + 1 }, () => partsOf(block)),
-  })),
+  "too-many-uncles": downloaded(
+    /Error while fetching blocks: .{0,200}(?:Item count \d+ exceeds|out of bounds .{0,200}SignedHeader)/,
+    ({ block }) => ({
+      ...childOf(block),
+      parent: block.parent,
+      uncles: Array.from({ length: ECONOMY.max_uncles + 1 }, () => partsOf(block)),
+    }),
+  ),
 };
 
 const changing = (change: (parts: BlockParts) => Partial<BlockParts>) => (block: TrueBlock) => {

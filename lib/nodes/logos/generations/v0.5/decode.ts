@@ -40,6 +40,9 @@ export const openingSchema = v.object({
   stake_public_key: hex32Schema,
 });
 const openedSchema = v.object({ parent: v.literal(ZERO_ID), keys: v.strictTuple([hex32Schema]) });
+/** This opcode meant the claim of a leader in earlier generations. */
+export const MINED_CLAIM = 48;
+
 const activitySchema = v.object({ declaration_id: hex32Schema, nonce: u64Schema });
 const stakeSchema = v.object({ inputs: ids, commitment_merkle_root: hex32Schema, amount: u64Schema });
 
@@ -120,7 +123,7 @@ export function decodeOp({ opcode, payload }: RawOp, reading: Reading): { operat
   if (opcode === 34 && v.is(activitySchema, payload))
     return { operations: [{ type: "activity", declaration: payload.declaration_id, nonce: payload.nonce }] };
   // The note of a mined reward comes from the transaction's event, and the model opens a channel with its first message.
-  if (opcode === 64 || opensChannel({ opcode, payload })) return { operations: [] };
+  if (opcode === MINED_CLAIM || opensChannel({ opcode, payload })) return { operations: [] };
   return { operations: [{ type: "unknown", name: `opcode ${opcode}`, touches: LEDGER_PARTS }] };
 }
 

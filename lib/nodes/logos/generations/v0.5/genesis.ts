@@ -41,7 +41,7 @@ export function genesisBlock({ messageDomain, hasFingerprint }: Form, order: Gen
     payload: { channel_id: ZERO_ID, inscription: bytesToHex(inscription), parent, signer: ZERO_ID, mini_blocks: [] },
     proof: tagged("ChannelInscribe", { signature: zeros(64), step_proofs: [] }),
   });
-    // The node insists that the genesis accounts for the whole supply.
+  // The node insists that the genesis accounts for the whole supply.
   const held = [...order.notes.map(({ value }) => value), ...order.providers.map(() => order.minStake), order.pool];
   const supply = held.reduce<bigint>((sum, value) => sum + BigInt(value), RESERVE);
   // Both prices of gas start at 1, as in earlier generations.

@@ -20,7 +20,7 @@ import type { KeptNetwork, NoteKeeper } from "../../note-scheme.ts";
 import { reserved } from "../../transactions/acts.ts";
 import { atLatestBlock } from "../../transactions/late-wallet.ts";
 import { transactionsSchema } from "../../transactions/operations.ts";
-import { costIn, messagesIn } from "./decode.ts";
+import { costIn, MINED_CLAIM, messagesIn } from "./decode.ts";
 import { costOf, encodeMessage, messageId, type Shape } from "./encoding.ts";
 import { History, type NoteState } from "./history.ts";
 import { isKnownTo, type KeptNote, NOBODY, Notebook } from "./notebook.ts";
@@ -316,7 +316,11 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
       build: (acts, signal) => prover.build(caller, acts, signal),
     }),
 
-    services: (caller, _open, signal) => ({
+    services: (caller, open, signal) => ({
+      operations: async (id) =>
+        (await open.operations(id))?.map((one) =>
+          one.opcode === MINED_CLAIM ? { ...one, type: "work-claim" } : one,
+        ) ?? null,
       fund: (order) => fund(caller, order, signal),
       claimReward: async () => ({
         refusal: "it gets the reward with each of its blocks, and claims none",
