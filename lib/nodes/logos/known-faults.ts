@@ -1,8 +1,9 @@
 import type { BuildFault } from "../../model/node/known-fault.ts";
 import { RELEASE_FAULTS } from "./release-faults.ts";
 
-/** The commit of the node whose source was read, and which was run, to confirm each known bug in this list. */
+/** The builds that were run, and whose sources were read, to confirm the known bugs in this list. */
 const AUGUST_2026 = ["3ae4ba9f4"];
+const DECEMBER_2026 = ["0.4.4", "f54c0c21f"];
 /** The first release known to include the fixes of October 2026. Some releases of 0.3 may have them too. */
 const AFTER_OCTOBER_2026 = "0.4.0-rc.2";
 const ISSUES = "logos-blockchain/logos-blockchain";
@@ -70,7 +71,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "final-stream-gap",
     where: { onGoingOnline: true },
     upstream: `${ISSUES}#3436`,
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "0.4.4"],
   },
   {
     // The node concatenates the final blocks in its database with the path that starts at its last final block. Both
@@ -80,7 +81,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "test-peer",
     kind: "download-wrong",
     where: { defect: "final-repeated" },
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     id: "uncle-after-restart",
@@ -107,7 +108,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     // the other neighbours relay the node's transactions, so one gets stuck only after they stop.
     anyOf: [{ slotsBefore: { atMost: 10 } }, { lacksRelay: true }],
     upstream: "libp2p/rust-libp2p#5097",
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "0.4.4"],
   },
   {
     id: "unheard-after-restart",
@@ -140,7 +141,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "dead-link",
     where: { downMs: { atMost: 10_000 } },
     upstream: "libp2p/rust-libp2p#5097",
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "0.4.4"],
   },
   {
     // Every stop ends in a panic, and the panic hook calls `exit`. That call destroys the thread pool of rapidsnark,
@@ -187,7 +188,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "ledger",
     kind: "included-but-pending",
     where: { after: "fork", wasHeld: false },
-    confirmedIn: ["0.4.4"],
+    confirmedIn: DECEMBER_2026,
   },
   {
     // The node's framework owns a runtime of its own, and `wait_finished` drops it inside the runtime of `main`.
@@ -197,7 +198,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "panic-at-stop",
     // This message comes from Tokio, so a rewording of the node's own messages can't change it.
     where: { message: { pattern: "^Cannot drop a runtime in a context where blocking is not allowed" } },
-    confirmedIn: ["0.4.4"],
+    confirmedIn: DECEMBER_2026,
   },
   {
     id: "malformed-claim-accepted",
@@ -205,7 +206,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "odd-requests",
     kind: "malformed-accepted",
     where: { route: "POST /pow/claim" },
-    confirmedIn: ["0.4.4"],
+    confirmedIn: DECEMBER_2026,
   },
   {
     id: "zero-transfer",
@@ -213,7 +214,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "odd-requests",
     kind: "exit-on-request",
     where: { route: "POST /wallet/transactions/transfer-funds", field: "amount", oddity: "0" },
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "0.4.4"],
+    fixedIn: "0.5.0",
   },
   {
     id: "block-range-overflow",
@@ -235,7 +237,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     where: { status: 500, isMalformed: false },
     anyOf: MISTAKES,
     upstream: `${ISSUES}#3336`,
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     id: "too-large-is-500",
@@ -252,6 +254,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "status-5xx",
     where: { route: "GET /cryptarchia/transaction/{id}", oddity: "as it is", status: 500 },
     confirmedIn: AUGUST_2026,
+    fixedIn: "0.4.4",
   },
   {
     id: "dial-nobody",
@@ -260,7 +263,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "no-answer",
     // Only these two variants of the request contain an address that the node really tries to dial.
     where: { route: "POST /network/dial_peer", oddity: oneOf("as it is", "empty") },
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   ...RELEASE_FAULTS,
 ];
