@@ -136,7 +136,7 @@ function differences(saved: Manifest["network"], planned: Manifest["network"]): 
     const path = `consensus.${key}`;
     compare(path, path, String(saved.consensus[key]), String(planned.consensus[key]), leaveOut);
   }
-  for (const key of ["blend", "epoch", "mining", "deploymentPatch", "settings"] as const) {
+  for (const key of ["blend", "epoch", "eras", "mining", "deploymentPatch", "settings"] as const) {
     const [theirs, ours] = [saved.chain?.[key], planned.chain?.[key]];
     const textOf = (value: unknown) => (value === undefined ? "as by default" : canonicalJson(value));
     compare(`chain.${key}`, `chain.${key}`, textOf(theirs), textOf(ours), leaveOut);

@@ -2,7 +2,7 @@ import { scenario } from "nomos-run";
 
 /** The exact fee is enough, and one unit less is not. This needs logos nodes, because embedded ones charge no fees. */
 export default scenario("exact-fee")
-  .needs({ nodeKind: "logos" })
+  .needs({ nodeKind: "logos" }, "open-notes")
   .topologyWith((t) => t.validators(1))
   .wallet("alice", { notes: [10_000] })
   .wallet("bob", { notes: [10_000] })

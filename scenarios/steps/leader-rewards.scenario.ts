@@ -2,7 +2,7 @@ import { scenario } from "nomos-run";
 
 // A node claims the rewards for three of its blocks at the same time. It needs logos nodes.
 export default scenario("leader-rewards")
-  .needs({ nodeKind: "logos" })
+  .needs({ nodeKind: "logos" }, "open-notes")
   .topologyWith((t) => t.validators(1).securityParam(6).activeSlotCoeff(0.5))
   .chainWith({ epoch: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 } })
   .steps(async ({ nodes: [node], expect }) => {

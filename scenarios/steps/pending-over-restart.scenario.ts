@@ -3,8 +3,8 @@ import { scenario } from "nomos-run";
 /** A node keeps its mempool over a restart. This needs logos nodes, because embedded ones keep it only in memory. */
 export default scenario("pending-over-restart")
   .needs({ nodeKind: "logos" })
-  .topologyWith((t) => t.validators(1).slotDuration("60s").activeSlotCoeff(0.9))
-  .wallet("alice", { notes: [10_000] })
+  .topologyWith((t) => t.validators(1).slotDuration("60s").activeSlotCoeff(0.6))
+  .wallet("alice", { notes: [100_000] })
   .wallet("bob")
   .steps(async ({ nodes: [node], wallets: { alice, bob }, expect }) => {
     // A block has just come, so the next one is a minute away.

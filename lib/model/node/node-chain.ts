@@ -46,6 +46,10 @@ export interface NamedWallets {
   readonly keepsMempool: boolean;
   /** The most notes that one transaction can spend. */
   readonly maxInputs: number;
+  /** The most notes that one transaction can make, with its change. */
+  readonly maxOutputs: number;
+  /** False if a note can be spent only after a block has it. */
+  readonly spendsPendingNotes: boolean;
   keyOf(wallet: string): NotePublicKey;
   /** Returns a wallet's secret key in hex, for services. Anyone can derive it from the seed. */
   secretOf?(wallet: string): string;

@@ -35,6 +35,8 @@ export function embeddedWallets(plan: Plan, genesis: Genesis): NamedWallets {
     hasDeposits: false,
     keepsMempool: false,
     maxInputs: MAX_COUNT,
+    maxOutputs: MAX_COUNT,
+    spendsPendingNotes: true,
     keyOf: (name) => must(byName.get(name), `the wallet ${name}`).pk,
     secretOf: (name) => bytesToHex(deriveBytes(seed, "named-wallet", name)),
     at: (client) => ({

@@ -55,12 +55,14 @@ export function chainOfBuild(dialectOf: (plan: Plan) => NodeDialect | undefined)
   };
 }
 
-function namedWallets({ seed }: Plan, { keyRule, lacks, limits }: NoteScheme): NamedWallets {
+function namedWallets({ seed }: Plan, { keyRule, lacks, limits, keep }: NoteScheme): NamedWallets {
   return {
     hasFees: true,
     hasDeposits: !lacks.includes("channels"),
     keepsMempool: true,
     maxInputs: limits.transfers * limits.inputs,
+    maxOutputs: limits.outputs,
+    spendsPendingNotes: !keep,
     keyOf: (name) => must(underRule([namedKey(seed, name)], keyRule)[0], "a key").public,
     secretOf: (name) => namedKey(seed, name).secret,
     feeKeyOf: (name) => nodeKeys(seed, name, keyRule).fees.public,

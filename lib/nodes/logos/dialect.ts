@@ -50,8 +50,6 @@ export interface NodeDialect {
 /** The format of all files of a build. */
 export interface Dialect extends NodeDialect {
   readonly abilities: readonly Ability[];
-  /** The highest active slot coefficient that the lottery can compute with. Absent if it takes any. */
-  readonly maxF?: number;
   genesis(order: GenesisOrder): GenesisBlock;
   /**
    * Returns the deployment file without the plan's patch. All nodes must get the same file: nodes with different

@@ -25,9 +25,7 @@ export function releaseLimits(
   const release = `${PROGRAM} ${program.version}`;
   // Check for mining support only if nomos-run writes the deployment file itself. For a build from a checkout, the
   // checkout's template shows whether it can mine.
-  const { dialect } = program;
-  const checks = [miningValidationErrors, lotteryValidationErrors];
-  const lacking = isWhole(dialect) ? checks.flatMap((check) => check(plan, dialect, release)) : [];
+  const lacking = isWhole(program.dialect) ? miningValidationErrors(plan, program.dialect, release) : [];
   const warnings = untriedWarnings(program, release);
   if (program.metricsForm !== null) return { validationErrors: lacking, warnings };
   const lack = `${release} accepts no known setting for pushing metrics over HTTP`;
@@ -40,16 +38,6 @@ function miningValidationErrors({ chain }: Plan, { abilities }: Dialect, release
   if (!chain?.mining || abilities.includes("mining")) return [];
   const hint = "Remove mining from chainWith, or use release 0.3.0 or later.";
   return [unsupported("chain.mining", `chainWith sets mining, but ${release} can't mine rewards`, hint)];
-}
-
-/** The node's own check of its files misses this limit, so the node would exit at its start. */
-function lotteryValidationErrors(
-  { consensus: { f } }: Plan,
-  { maxF = 1 }: Dialect,
-  release: string,
-): ValidationError[] {
-  if (f <= maxF) return [];
-  return [unsupported("consensus.f", `f is ${f}, but ${release} takes at most ${maxF}`, "Lower activeSlotCoeff.")];
 }
 
 function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release: string): ValidationError[] {

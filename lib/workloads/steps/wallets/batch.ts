@@ -12,7 +12,7 @@ import { claimsOf } from "./claims.ts";
 import { type Funded, lowest } from "./funding.ts";
 import { checkSize, type Request, shortageText } from "./issue.ts";
 import type { Issued } from "./issued.ts";
-import { blocksToInclude, ledgerOn, NotYet, notesOn, patiently } from "./reading.ts";
+import { blocksToInclude, ledgerOn, NotYet, notesOn, patiently, walletChain } from "./reading.ts";
 import { StepTransaction, submit } from "./transaction.ts";
 
 type Via = {
@@ -42,7 +42,7 @@ export interface Batch {
 /** Embedded wallets sign without I/O. Signing pauses after this many transactions, so the run can poll its nodes. */
 const SIGNED_AT_ONCE = 16;
 
-/** Builds, signs and perhaps submits several transactions, as one step. It sends none before all are signed. */
+/** Builds, signs and perhaps submits several transactions, as one step. It sends none before all are signed, unless each must be in a block before the next can spend its change. */
 export function issueBatch<Result>(
   tools: StepTools,
   request: Request,
@@ -54,6 +54,11 @@ export function issueBatch<Result>(
   const title = isSent ? `let ${sender.name} ${verb} via ${via}` : `prepare ${label}`;
   const node = sender.keeper ?? via;
   const claims = claimsOf(tools);
+  const isInTurn = batch.isChained && batch.parts.length > 1 && !walletChain(tools).spendsPendingNotes;
+  if (isInTurn && !isSent) {
+    const message = "these nodes have private notes, so a prepared transaction can't spend the change of another";
+    throw wrongUse(message, "Send the transactions at once, or give each a note of its own.");
+  }
   const work = async () => {
     const { clock, signal } = tools.ctx;
     const withinMs = request.withinMs ?? timeForBlocks(tools, [node], blocksToInclude(tools));
@@ -62,16 +67,21 @@ export function issueBatch<Result>(
     const expected = `${sender.name} to be able to ${verb} ${within}`;
     const all = await patiently(tools, { ...limit, expected }, () => tryFunding(tools, request, batch, node));
     const txs: Issued[] = [];
+    const send = async (some: readonly Issued[]) => {
+      for (const tx of some) if (tx.fee >= tx.minFee) claims.add(tx);
+      if (isSent) await submitInOrder(tools, some, via);
+    };
     for (const funded of all) {
       const own = `transaction ${txs.length + 1} of ${label}`;
       const draft = { ...funded.draft, inputs: inputsAfter(funded, txs.at(-1)) };
       const sign = () => ledgerOn(tools, node).sign(draft, sender.key, signal);
       const sealed = await patiently(tools, { ...limit, expected: `${node} to sign ${own} ${within}` }, sign);
       txs.push({ ...funded, draft, sealed, label: own, via });
+      if (isInTurn) await send(txs.slice(-1));
       if (txs.length % SIGNED_AT_ONCE === 0) await clock.sleep(1, signal);
     }
-    for (const tx of txs) if (tx.fee >= tx.minFee) claims.add(tx);
-    if (isSent) await submitInOrder(tools, txs, via);
+    if (!isInTurn) await send(txs);
+
     return resultOf(tools, txs, label);
   };
   return tools.step({ title, nodes: [via] }, () => claims.inTurn([sender.key], work));

@@ -1,7 +1,6 @@
 import { bytesToHex } from "../../../core/bytes.ts";
 import { formatDuration } from "../../../core/duration.ts";
 import { deriveBytes } from "../../../core/random.ts";
-import { MAX_COUNT } from "../../../model/chain/encoding.ts";
 import type { ChannelId, NotePublicKey } from "../../../model/chain/types.ts";
 import type { Output, OwnedNote } from "../../../model/node/ledger.ts";
 import { timeForBlocks } from "../deadline.ts";
@@ -154,13 +153,13 @@ function unknownNote({ ctx }: StepTools, { sender, outputs }: Request): OwnedNot
 }
 
 export function checkSize(tools: StepTools, { draft: { inputs, outputs } }: Funded): void {
-  const { maxInputs } = walletChain(tools);
+  const { maxInputs, maxOutputs } = walletChain(tools);
   if (inputs.length > maxInputs) {
     const message = `the transaction would spend ${inputs.length} notes, but these nodes allow ${maxInputs}`;
     throw wrongUse(message, "Join some of the notes first, with join({ spend: notes }).");
   }
-  if (outputs.length > MAX_COUNT) {
-    const message = `the transaction would have ${outputs.length} outputs with its change, but the limit is ${MAX_COUNT}`;
+  if (outputs.length > maxOutputs) {
+    const message = `the transaction would have ${outputs.length} outputs with its change, but the limit is ${maxOutputs}`;
     throw wrongUse(message, "Use several transactions.");
   }
 }

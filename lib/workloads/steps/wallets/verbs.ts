@@ -40,9 +40,10 @@ export function split({ key }: Account, count: number, value: number): Purpose {
 }
 
 /** Divides outputs among as few chained transactions as possible. */
-export function chainFor({ outputs }: Purpose): Batch {
-  const parts = Array.from({ length: Math.ceil(outputs.length / MAX_OUTPUTS) }, (_, index) =>
-    outputs.slice(index * MAX_OUTPUTS, (index + 1) * MAX_OUTPUTS),
+export function chainFor({ outputs }: Purpose, maxOutputs: number): Batch {
+  const size = maxOutputs - 1;
+  const parts = Array.from({ length: Math.ceil(outputs.length / size) }, (_, index) =>
+    outputs.slice(index * size, (index + 1) * size),
   );
   return { parts, isChained: true };
 }

@@ -120,10 +120,14 @@ export class Spender {
    */
   split(count: number, value: number, options?: TransactionOptions): Promise<StepTransaction> {
     const request = this.#request("split", split(this.#account(), count, value), options);
-    const batch = chainFor(request);
+    const { maxOutputs } = walletChain(this.#tools);
+    const batch = chainFor(request, maxOutputs);
     if (batch.parts.length === 1) return issue(this.#tools, request);
     if (!request.payer) return issueBatch(this.#tools, request, batch, asLast);
-    throw wrongUse("a split that takes several transactions can't have a feePayer", "Split at most 254 notes at once.");
+    throw wrongUse(
+      "a split that takes several transactions can't have a feePayer",
+      `Split at most ${maxOutputs - 1} notes at once.`,
+    );
   }
 
   /**

@@ -58,7 +58,7 @@ for (const file of [
 }
 
 test("a plan that was adjusted to real nodes gives the same run after it was printed as source code", async () => {
-  for (const name of ["rolling-restart", "steps/blend-edge-nodes"]) {
+  for (const name of ["rolling-restart", "steps/blend-edge-nodes", "eras/eras"]) {
     assertSurvives((await importScenario(`scenarios/${name}.scenario.ts`)).default, { nodeKind: "logos" });
   }
 });

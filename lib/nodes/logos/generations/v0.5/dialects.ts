@@ -61,7 +61,6 @@ function dialectOf(form: Form, spellRate: (rate: number) => Json): Dialect {
     ...OF_0_4,
     notes: privateNotes(form),
     downloads: "canonical",
-    maxF: 0.632,
     genesis: (order) => genesisBlock(form, order),
     deployment(plan, _chain, genesis) {
       const first = merge(parametersWith(plan, economy()), {
