@@ -10,17 +10,20 @@ import { chaosOf, documentOf, faultsOf } from "../../../lib/search/generate/docu
 import { drawScenario } from "../../../lib/search/generate/draw.ts";
 import { endOf, RECONNECT_MS } from "../../../lib/search/generate/episodes.ts";
 import type { Planner } from "../../../lib/search/generate/planner.ts";
-import { possibleFaults, spaceOf } from "../../../lib/search/generate/space.ts";
+import { possibleFaults, type Space, spaceOf } from "../../../lib/search/generate/space.ts";
 import { transfers } from "../../../lib/search/generate/themes/basic.ts";
 import { carriedThemes } from "../../../lib/search/generate/themes/carried.ts";
 import { FIRST_ROUND, LONG_THEMES, OPENING } from "../../../lib/search/generate/themes/opening.ts";
 import { smallestSpace } from "../../../lib/search/generate/themes/smallest.ts";
 import { THEMES } from "../../../lib/search/generate/themes/themes.ts";
+import { chaosIn } from "../../../lib/workloads/faults/foresee.ts";
 import { FAULT_KINDS } from "../../../lib/workloads/faults/kinds.ts";
 import { FLAWS } from "../../../lib/workloads/traffic/operations/flaws.ts";
 import { OPERATION_KINDS } from "../../../lib/workloads/traffic/operations/kinds.ts";
 import { SLOW } from "../../support/marks.ts";
 import { plannerOf, registry } from "./support.ts";
+
+const ERAS = ["short-epochs", "transfers", "eras"];
 
 const { written } = calmNetwork({ drawnSeed: "1" }, registry);
 const planner = plannerOf(written);
@@ -150,7 +153,8 @@ function forRealNodes() {
       resolve({ ...real, document }, { drawnSeed: "1", nodeKind: "logos", ...options }, registry),
     kindOf: () => must(registry.nodeKinds.get("logos"), "the node kind"),
   };
-  const inRealTime = spaceOf(documentOf(first.plan, undefined, registry), first, {}, false);
+  const build = { refusedSettings: [], lacks: [] };
+  const inRealTime = { ...spaceOf(documentOf(first.plan, undefined, registry), first, {}, false), build };
   return { first, logos, inRealTime };
 }
 
@@ -159,7 +163,8 @@ test(
   SLOW,
   () => {
     const { first, logos, inRealTime } = forRealNodes();
-    const documents = FIRST_ROUND.filter((mix) => !mix.includes("blobs")).map((mix) => {
+    const documents = FIRST_ROUND.filter((row) => !row.includes("blobs")).map((row) => {
+      const mix = row.includes("eras") ? ERAS : row;
       const { themes, document, lastProblem } = drawScenario(
         smallestSpace(inRealTime, first),
         { family: "1", trial: "1" },
@@ -283,3 +288,27 @@ test(
     }
   },
 );
+
+test('the search theme "eras" takes a node away at a boundary, and drives for an epoch after the last one', () => {
+  const { logos, inRealTime } = forRealNodes();
+  for (const seed of ["1", "2", "3", "4"]) {
+    const { document } = drawScenario(inRealTime, { family: seed, trial: seed }, logos, ERAS);
+    const { plan } = logos.resolve(document);
+    const epochMs = epochSlots(plan) * plan.consensus.slotMs;
+    const boundaries = must(plan.chain?.eras, "the eras").map(({ epoch }) => epoch * epochMs);
+    assert.ok(plan.durationMs >= Math.max(...boundaries) + epochMs, seed);
+    const nearest = Math.min(
+      ...chaosIn(plan, chaosOf(plan)).foreseen.map(({ at }) => Math.abs(at - Math.min(...boundaries))),
+    );
+    assert.ok(nearest < epochMs / 2, seed);
+  }
+});
+
+test('a search leaves out the theme "eras" unless it has seen that the build has eras', () => {
+  const { logos, inRealTime } = forRealNodes();
+  const { build: _, ...unseen } = inRealTime;
+  const offered = THEMES.filter(({ name }) => ERAS.includes(name));
+  const leftOut = (one: Space) => Object.keys(carriedThemes(one, logos, offered).leftOut);
+  const older = { ...unseen, build: { refusedSettings: [], lacks: ["eras" as const] } };
+  assert.deepEqual([inRealTime, unseen, older].map(leftOut), [[], ["eras"], ["eras"]]);
+});
