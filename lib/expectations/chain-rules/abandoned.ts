@@ -49,7 +49,11 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> 
 /** Returns true if a block is known to have had room for more transactions. */
 export function hadRoom(facts: Facts, { block, txs }: SeenEvent): boolean {
   const bytes = facts.all("block.used").find((used) => used.block === block)?.bytes ?? Infinity;
-  return txs.length === 0 || (txs.length < ROOMY.txs && bytes < ROOMY.bytes);
+  const eras = facts.plan.chain?.eras ?? [];
+  const mostTxs = Math.min(ROOMY.txs, ...eras.flatMap((era) => era.blockTransactions ?? []));
+  // Half of an era's limit leaves room for any transaction that is as large as those which the block has.
+  const mostBytes = Math.min(ROOMY.bytes, ...eras.flatMap(({ blockBytes }) => (blockBytes ? blockBytes / 2 : [])));
+  return txs.length === 0 || (txs.length < mostTxs && bytes < mostBytes);
 }
 
 /** Returns the transactions in the chain of `tip` that aren't in that of `otherTip`; none if a block is unknown. */

@@ -36,7 +36,7 @@ export async function pendingButUnknown(visit: Visit, listed: readonly TxHash[])
   let suspects = listed.filter((tx) => !state.included.get(tx)).slice(-SAMPLE);
   for (let round = 0; round < 2 && suspects.length > 0; round++) {
     const statuses = await reader.statuses?.(suspects, options);
-    const unknown = suspects.filter((_, index) => statuses?.[index]?.type === "unknown");
+    const unknown = suspects.filter((_, index) => ["unknown", "retained"].includes(statuses?.[index]?.type ?? ""));
     const again = new Set(unknown.length > 0 ? await reader.pending?.(options) : []);
     suspects = unknown.filter((tx) => again.has(tx));
   }

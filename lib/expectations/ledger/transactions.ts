@@ -46,7 +46,10 @@ function stillPending(visit: Visit, inclusion: Inclusion | undefined): Doubt[] {
   const fork = hasRival ? ", after a fork at that block" : "";
   const text = `still has transaction ${tx} in its mempool, although its chain includes it in ${blockText(block)}${fork}`;
   const accepted = visit.activity.accepted.get(tx);
-  const wasHeld = accepted?.node === visit.name && visit.timeline.isCalmSince(accepted.t);
+  const hasProposed = visit.line.some((state) =>
+    visit.activity.rivalsOf(state.block).some(({ leader, txs }) => leader === visit.name && txs.includes(tx)),
+  );
+  const wasHeld = hasProposed || (accepted?.node === visit.name && visit.timeline.isCalmSince(accepted.t));
   const fields = { tx, said: "pending", after: hasRival ? "fork" : "plain-block", wasHeld };
   return [{ subject: tx, finding: findingOn(visit, "included-but-pending", text, block, fields) }];
 }

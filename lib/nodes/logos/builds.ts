@@ -60,9 +60,12 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
   for (const program of wanted) builds.push(await find(program));
   // A build that runs beside an older generation continues that generation's chain, if it can.
   const origins = builds.flatMap(({ dialect }) => (isWhole(dialect) ? [dialect.genesis] : []));
-  for (const [index, { dialect }] of builds.entries()) {
-    const continues = isWhole(dialect) && dialect.continues;
-    if (continues && origins.includes(continues.older)) builds[index] = await find(wanted[index] ?? {}, continues.as);
+  for (const [index, alone] of builds.entries()) {
+    const continues = isWhole(alone.dialect) && alone.dialect.continues;
+    if (!continues || !origins.includes(continues.older)) continue;
+    // Only the first search has learnt which release the build counts as.
+    const continuing = await find(wanted[index] ?? {}, continues.as);
+    builds[index] = { ...alone, ...continuing, ...(alone.named && { named: alone.named }) };
   }
   return builds;
 }

@@ -33,6 +33,8 @@ export interface NodeDialect {
   readonly downloads: DownloadEncoding;
   /** Set if a node verifies the header of a downloaded block, with its proof, before it looks at the body. */
   readonly checksHeaderFirst?: true;
+  /** Numbers the layout of the database. A node starts with an empty one beside a database of another layout. */
+  readonly stateVersion?: number;
   /** False if the node knows only gRPC for OTLP, and so has no setting for the protocol. */
   readonly choosesProtocol: boolean;
   /** Set if a node's own file names the release that it was written for. The node rewrites a file that names none. */

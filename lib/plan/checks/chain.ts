@@ -1,9 +1,11 @@
 import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../model/evidence/text.ts";
-import { type ChainDefinition, providersOf } from "../../model/node/chain-definition.ts";
+import { type ChainDefinition, epochSlots, providersOf } from "../../model/node/chain-definition.ts";
 import { optionOf } from "../../model/node/node-settings.ts";
+import { hasSteps } from "../../model/steps.ts";
 import { kindName, runsIn } from "../../model/traits.ts";
 import type { Fit, ValidationError } from "../../model/validation-error.ts";
+import { longerDrive } from "../fit.ts";
 import type { CapabilityRow } from "./capabilities.ts";
 import type { CheckContext } from "./context.ts";
 
@@ -42,7 +44,24 @@ const WITHOUT_BLEND: Fit = {
 
 /** Rejects the settings of `chainWith` that the plan's nodes don't support. */
 export function checkChain(context: CheckContext): ValidationError[] {
-  return [...checkFeatures(context), ...checkSettings(context), ...checkGenesis(context), ...checkSharedStake(context)];
+  return [checkFeatures, checkSettings, checkGenesis, checkSharedStake, checkErasBegin].flatMap((check) =>
+    check(context),
+  );
+}
+
+/** A run that ends before its last era would pass without having tested it. Steps decide themselves when a run ends. */
+function checkErasBegin({ plan, nodeKind, wrong }: CheckContext): ValidationError[] {
+  const { eras, genesisInMs = 0, genesisAgoMs = 0 } = plan.chain ?? {};
+  const last = eras?.at(-1);
+  const isJudged = wrong.sound("nodeKind") && nodeKind.chain && nodeKind.chainSettings?.includes("eras");
+  if (!last || !isJudged || hasSteps(plan) || plan.snapshot) return [];
+  const epochMs = epochSlots(plan) * plan.consensus.slotMs;
+  const beginsMs = last.epoch * epochMs + genesisInMs - genesisAgoMs;
+  if (plan.durationMs > beginsMs) return [];
+  const enoughMs = beginsMs + epochMs / 2;
+  const message = `the last era begins after ${formatDuration(beginsMs)}, but the drive lasts only ${formatDuration(plan.durationMs)}`;
+  const hint = `Use --duration ${formatDuration(enoughMs)} or more, or shorten the epochs.`;
+  return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint, fits: [longerDrive(enoughMs)] }];
 }
 
 function checkSharedStake({ plan, nodeKind, wrong }: CheckContext): ValidationError[] {

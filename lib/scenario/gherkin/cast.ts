@@ -5,7 +5,6 @@ import type { JsonObject } from "../../plan/written.ts";
 import type { ScenarioBuilder } from "../builder/scenario.ts";
 import { UNITS_PER_LOGOS, unitOf } from "./money.ts";
 import type { Sentence } from "./parse.ts";
-import type { Action } from "./phrase.ts";
 import { type Given, wrongSentence } from "./sentence.ts";
 
 /** A node kind, backend or part of a build that a Gherkin scenario requires. */
@@ -94,8 +93,6 @@ export class Cast {
   readonly miners = new Map<string, string>();
   /** The settings of the nodes that claim their mined rewards by themselves. */
   readonly autoClaims = new Map<string, { readonly account: number; readonly limit: number; readonly slots: number }>();
-  /** The work that later Gherkin steps need done as soon as a node has started for the first time. */
-  readonly afterStart: { readonly node: string; readonly action: Action }[] = [];
   hasGasRecord = false;
   drainsNodes = false;
 

@@ -12,7 +12,7 @@ const PROGRAM = "logos-blockchain-node";
 /** The platforms for which the node is released. */
 const PLATFORMS = ["linux-x86_64", "linux-aarch64", "macos-aarch64"];
 /** The releases that nomos-run has been tested with. The others are known only from their sources, or not at all. */
-const TESTED = ["0.2.0", "0.2.1", "0.2.2", "0.3.7", "0.4.4"];
+const TESTED = ["0.2.0", "0.2.1", "0.2.2", "0.4.4"];
 
 /** Installs the binary that real nodes run. */
 export const setupNode = task("setup-node", {

@@ -75,8 +75,10 @@ async function trace(ctx: RunContext, txs: readonly TxHash[], nodes: readonly Ru
     ),
   );
   for (const [i, tx] of txs.entries()) {
-    const saying = (type: string) =>
-      nodes.filter((_, n) => answers[n]?.[i]?.type === type).map(({ planned }) => planned.name);
-    events.emit("tx.traced", { tx, askedAt, waiting, pending: saying("pending"), unknown: saying("unknown") });
+    const saying = (...types: readonly (string | undefined)[]) =>
+      nodes.filter((_, n) => types.includes(answers[n]?.[i]?.type)).map(({ planned }) => planned.name);
+    // A node proposes no transaction that it only retains.
+    const unknown = saying("unknown", "retained");
+    events.emit("tx.traced", { tx, askedAt, waiting, pending: saying("pending"), unknown });
   }
 }

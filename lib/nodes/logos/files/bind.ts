@@ -148,6 +148,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const { peers, downloadFrom, args = [], patch } = settings;
       const program = programOf(plan, node, settings);
       const { build, chain } = defined.find((one) => one.build.named?.name === program?.name) ?? first;
+      const { dialect: before } = running.get(name) ?? build;
+      if (before.stateVersion !== build.dialect.stateVersion) context.events?.emit("node.wiped", { node: name });
       running.set(name, build);
       const patches = JSON.stringify([configPatch, program?.configPatch, patch]);
       if (patches.includes('"kms"')) leadersOf().notePatch(name, patches);

@@ -1,6 +1,6 @@
 import type { Json } from "../../../model/json.ts";
 import type { Era } from "../../../model/node/chain-definition.ts";
-import { merge } from "../../merge.ts";
+import { isObject, merge } from "../../merge.ts";
 import type { NetworkPlan } from "../../real/network.ts";
 import { tagged } from "../../real/yaml.ts";
 
@@ -14,6 +14,8 @@ function changesOf({ uncleWindow, blockTransactions, blockBytes, minStake, patch
   return merge({ cryptarchia }, patch);
 }
 
+const memberOf = (value: Json | undefined, key: string) => (value && isObject(value) ? value[key] : undefined);
+
 /**
  * Returns the eras that a plan schedules, by their first epochs. Each keeps the parameters of the era before it, except
  * for those that it changes.
@@ -21,7 +23,9 @@ function changesOf({ uncleWindow, blockTransactions, blockBytes, minStake, patch
  */
 export function laterEras({ chain }: NetworkPlan, rules: string, first: Json): Record<number, Json> {
   const eras: Record<number, Json> = {};
-  let parameters = first;
+  // The plan's patch of the first era is merged into the file only later, but the later eras must inherit it.
+  const patch = memberOf(memberOf(chain?.deploymentPatch, "eras"), "0");
+  let parameters = merge(first, memberOf(patch, `!${rules}`) ?? patch);
   for (const era of chain?.eras ?? []) {
     parameters = merge(parameters, changesOf(era));
     eras[era.epoch] = tagged(rules, parameters);

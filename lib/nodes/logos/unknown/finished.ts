@@ -60,11 +60,14 @@ export async function readFinished(folder: string, count: number): Promise<Chain
     };
     return { genesisId: null, startMs, deployment, filesOf };
   };
+  const reading = NODE_DIALECTS.filter(({ notes }) => notes.genesisOf(parsed).some(({ type }) => type === "mint"));
   return {
     label: `the files in ${folder}`,
-    definitions: NODE_DIALECTS.filter(({ notes }) => notes.genesisOf(parsed).some(({ type }) => type === "mint")).map(
-      (dialect) => ({ dialect, define: (plan, bound) => define(plan, bound, dialect) }),
-    ),
+    // A genesis of an unknown form only means that the run knows no notes.
+    definitions: (reading.length > 0 ? reading : NODE_DIALECTS.filter(({ notes }) => !notes.keep)).map((dialect) => ({
+      dialect,
+      define: (plan, bound) => define(plan, bound, dialect),
+    })),
   };
 }
 

@@ -1,4 +1,5 @@
 import { must } from "../../../core/errors.ts";
+import { getOrMake } from "../../../core/get-or-make.ts";
 import { type Cast, known, NODE_WALLETS } from "../cast.ts";
 import { accountName } from "../network.ts";
 import { type Action, acting, type Phrase, planning, whole } from "../phrase.ts";
@@ -90,8 +91,15 @@ function start(cast: Cast, name: string, peerNames: readonly string[], waits = t
     if (waits && (peers.length === 0 || onlineSeconds !== undefined)) {
       await stage.steps.expect(node).toBeOnline(onlineSeconds === undefined ? {} : within(onlineSeconds));
     }
-    for (const early of isNew ? cast.afterStart : []) if (early.node === name) await early.action(stage);
+    for (const early of isNew ? afterStart(cast) : []) if (early.node === name) await early.action(stage);
   };
+}
+
+const earlyWork = new WeakMap<Cast, { readonly node: string; readonly action: Action }[]>();
+
+/** Returns the work that later Gherkin steps need done as soon as a node has started for the first time. */
+export function afterStart(cast: Cast) {
+  return getOrMake(earlyWork, cast, () => []);
 }
 
 function autoClaimOf(stage: Stage, node: string): object {

@@ -9,6 +9,7 @@ import { type Action, acting, onLogos, type Phrase, planning } from "../phrase.t
 import { within, wrongSentence } from "../sentence.ts";
 import type { Stage } from "../stage.ts";
 import { lastWritten } from "../write-ahead-log.ts";
+import { afterStart } from "./nodes.ts";
 import { send } from "./payments.ts";
 
 /** The database key under which a node saves its mempool, and the time limit for saving it, in seconds. */
@@ -39,7 +40,7 @@ export const TRANSACTION_PHRASES: readonly Phrase[] = [
         const { height } = stage.node(node).chain();
         stage.steps.expect(height, `the height at which ${alias} was proved`).toBeLessThanOrEqual(SPENDABLE_DEPTH);
       };
-      cast.afterStart.push({ node, action });
+      afterStart(cast).push({ node, action });
     },
   ),
   acting("I submit prepared transaction {transaction} via node {node}", (stage, transaction, via) =>

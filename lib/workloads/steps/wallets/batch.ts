@@ -4,6 +4,7 @@ import { sumBy } from "../../../core/statistics/sum.ts";
 import type { Output } from "../../../model/node/ledger.ts";
 import { checkKeys } from "../check.ts";
 import { timeForBlocks } from "../deadline.ts";
+import { wrongUse } from "../failure.ts";
 import { nodesText } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
 import { amountOf, type NodeRef, someNodes } from "./arguments.ts";

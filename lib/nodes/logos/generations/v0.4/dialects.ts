@@ -88,6 +88,7 @@ const OWN_CHAIN: Dialect = {
   abilities: ["fees", "uncles", "mining", "eras"],
   namesVersion: true,
   checksHeaderFirst: true,
+  stateVersion: 2,
   keyFiles,
   genesis: (order) => genesisBlock({ ...FORM, hasFork: true }, order),
   deployment: deployment((plan) => tagged("V2", parametersWith(plan, ECONOMY))),
