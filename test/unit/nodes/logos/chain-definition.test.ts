@@ -280,3 +280,32 @@ test("the operations workload's wallets have enough funds for a declaration unde
   const { deployment } = filesFor({}, "validator-0", "0.0.0", plannedForRealNodes(sending.build()));
   assert.equal(deployment.cryptarchia.sdp_config.min_stake.threshold, 1);
 });
+
+test("an era keeps what the era before it and the patch of the first era have set", () => {
+  const { deployment } = filesFor(
+    {
+      epoch: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 },
+      deploymentPatch: { eras: { 0: { cryptarchia: { max_uncles: 2 } } } },
+      genesisAgo: "140s",
+      eras: [{ epoch: 1, blockTransactions: 64 }, { epoch: 2 }],
+    },
+    "validator-0",
+    "0.4.4",
+  );
+  const limitsOf = (epoch: number) => {
+    const { max_uncles, max_transactions } = deployment.eras[epoch].cryptarchia;
+    return [max_uncles, max_transactions];
+  };
+  assert.deepEqual([0, 1, 2].map(limitsOf), [
+    [2, 1_024],
+    [2, 64],
+    [2, 64],
+  ]);
+});
+
+test("a plan whose drive would end before its last era begins isn't run as it is", async () => {
+  const epoch = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
+  assert.deepEqual(await refusals(() => planned({ epoch, eras: [{ epoch: 9 }] })), [
+    "the last era begins after 1350s, but the drive lasts only 3m",
+  ]);
+});

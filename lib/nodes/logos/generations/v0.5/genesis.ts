@@ -58,15 +58,16 @@ export function genesisBlock({ messageDomain, hasFingerprint }: Form, order: Gen
   // A declaration of the genesis creates its own note, and so locks no stake.
   const declarations = order.providers.map((node) => {
     const declared = declarationOf(node);
-    const { public: key } = node.keys.stake;
+    // The provider's rewards go to its Blend key, as in earlier generations.
+    const [owner, staker] = [node.keys.blend.public, node.keys.stake.public];
     const head = new Writer().u8(0).bytes(encodeLocators(declared)).id(declared.provider_id).id(declared.zk_id);
     return {
       opcode: DECLARE_OPCODE,
-      bytes: head.id(key).id(key).u8(0).id(root).u64(order.minStake).finish(),
+      bytes: head.id(owner).id(staker).u8(0).id(root).u64(order.minStake).finish(),
       payload: {
         ...declared,
-        note_pk: key,
-        note_stake_pk: key,
+        note_pk: owner,
+        note_stake_pk: staker,
         inputs: [],
         commitment_merkle_root: root,
         amount: order.minStake,
