@@ -198,7 +198,7 @@ const LEDGER = {
   "note-created-twice": "the chain creates the same note twice",
   "included-twice": "the chain has the same transaction twice",
   "spent-twice": "the chain spends the same note twice",
-    "unknown-root": "the chain has a transfer that spends from a root which it never had",
+  "unknown-root": "the chain has a transfer that spends from a root which it never had",
   "root-too-old": "the chain has a transfer that spends from an expired root",
   "note-too-young": "the chain has a transfer that spends a note which its root doesn't contain",
   "spent-unknown-note": "the chain has a transaction that spends a note which doesn't exist",

@@ -118,7 +118,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
         meaning: "A transaction creates or destroys money, or creates a note that already exists.",
       },
       { kinds: ["fee-too-low"], meaning: "A transaction in the chain pays less than the minimum fee." },
-            { kinds: ["included-twice"], meaning: "The same transaction is in the chain twice." },
+      { kinds: ["included-twice"], meaning: "The same transaction is in the chain twice." },
       {
         kinds: ["unknown-root", "root-too-old", "note-too-young"],
         meaning:
@@ -345,7 +345,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
           "nomos-run had to reconnect two nodes although no fault had separated them. The metric `dials` counts how often nomos-run asked a node to connect to a peer.",
         isWarning: true,
       },
-            {
+      {
         kinds: ["unknown-value"],
         meaning: "An answer has a value that nomos-run doesn't know, so the checks that need it weren't judged.",
         isWarning: true,

@@ -5,6 +5,7 @@ import type { HeaderId } from "../../model/chain/types.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { foldProposals } from "../../model/evidence/folds/leaders.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
+import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { ROOMY } from "../judging/resends.ts";
 import { breach, type Facts, isOnlineAt, moves, short } from "./facts.ts";
@@ -23,11 +24,12 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> 
     // A mempool can't store anything on a full disk.
     if (!own || facts.all("node.disk").some(({ node }) => node === life.node)) continue;
     for (const [before, after] of moves(life)) {
-      const abandoned = onlyBelow(facts, before.tip, after.tip);
-      if (abandoned.length === 0 || !isOnlineAt(life, before)) continue;
+      const ofBranch = onlyBelow(facts, before.tip, after.tip);
+      if (ofBranch.length === 0 || !isOnlineAt(life, before)) continue;
       const next = own.find(({ at }) => at >= after.t + RETURN_MS && at < (life.ended?.t ?? Infinity));
       const made = next && facts.blocks.get(next.block);
       if (!made || !hadRoom(facts, made)) continue;
+      const abandoned = ofBranch.filter((tx) => !mayBeOfEarlierEra(facts, tx, made));
       const since = own.filter(({ at, block }) => block !== before.tip && at >= before.t - STALE_MS && at <= next.at);
       // The log gives only the number of removed transactions, so any of the abandoned ones may be among them.
       const removed = sumBy(since, ({ evicted = Infinity }) => evicted);
@@ -44,6 +46,16 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> 
       yield { ...found, lateSinceMs: after.t };
     }
   }
+}
+
+/**
+ * Returns true if a transaction may have been signed before the era of a block. Such a transaction soon becomes invalid,
+ * because it names the fork of its era.
+ */
+function mayBeOfEarlierEra({ plan, blocks }: Facts, tx: string, { slot }: SeenEvent): boolean {
+  const firstSlot = plan.chain?.eras?.map(({ epoch }) => epoch * epochSlots(plan)).findLast((first) => first <= slot);
+  if (firstSlot === undefined) return false;
+  return blocks.values().some(({ txs, parent }) => txs.includes(tx) && (blocks.get(parent)?.slot ?? 0) < firstSlot);
 }
 
 /** Returns true if a block is known to have had room for more transactions. */

@@ -86,7 +86,8 @@ export async function logosChainValidationErrors(plan: Plan, build: Build): Prom
       unsupported(path, `${labelOf(build)} refuses ${what}: ${refusal}`, hint),
     ];
     const values = `k = ${consensus.k} with f = ${consensus.f}`;
-    if (!(await accepts({}))) return refuses("consensus.k", values, "Use a k of 4 or more, and an f from 0.001 to 0.6.");
+    if (!(await accepts({})))
+      return refuses("consensus.k", values, "Use a k of 4 or more, and an f from 0.001 to 0.6.");
     if (blend && (await accepts(plain)))
       return refuses("chain.blend", "the files for Blend", "Remove blend from chainWith, or use another release.");
     return refuses("chain", `the options of chainWith for ${values}`, "Change the option that it names, or k and f.");
