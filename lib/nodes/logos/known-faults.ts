@@ -198,7 +198,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "panic-at-stop",
     // This message comes from Tokio, so a rewording of the node's own messages can't change it.
     where: { message: { pattern: "^Cannot drop a runtime in a context where blocking is not allowed" } },
-    confirmedIn: DECEMBER_2026,
+    confirmedIn: ["0.3.7", ...DECEMBER_2026],
   },
   {
     id: "malformed-claim-accepted",
