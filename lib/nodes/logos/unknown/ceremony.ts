@@ -137,7 +137,7 @@ function idleProvider({ seed }: NetworkPlan, [first]: readonly KeyedNode[]): Key
   // Give the dummy provider a fixed address. The first node's address won't do, because it is only a placeholder when
   // the node's files are exported.
   const nowhere = { ...bound, host: "127.0.0.1", testingPort: 1, relay: undefined };
-  return { bound: nowhere, keys: { ...nodeKeys(seed, "idle provider"), blend: keys.stake } };
+  return { bound: nowhere, keys: { ...nodeKeys(seed, "idle provider"), blend: keys.stake, zkId: keys.stake.public } };
 }
 
 /** Returns the tool's output. @throws CodedError NR-NODE-VERSION with the tool's complaint */
