@@ -19,7 +19,7 @@ export const setupNode = task("setup-node", {
   description: "Download logos-blockchain-node, the binary that real nodes run",
   options: {
     version: {
-      summary: `release of the node; only ${TESTED.join(", ")}  are tested`,
+      summary: `release of the node; only ${TESTED.join(", ")} are tested`,
       default: "0.4.4",
       check: matching(/^\d+\.\d+\.\d+(-[\w.]+)?$/, "is not a version such as 0.4.4"),
     },

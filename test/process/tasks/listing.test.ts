@@ -19,7 +19,7 @@ test("the task command prints one line per task with the user's tasks first, and
   assert.equal((await ask(["task", "--list"], { cwd })).stdout, stdout);
   const help = async (name: string) => await ask(["task", name, "--help"], { cwd });
   assert.match((await help("zip")).stdout, /^zip: Packs it {2}\(nomos\.tasks\.ts\)\n[^]*^ {2}level +how hard \(9\)$/m);
-  assert.match((await help("setup-node")).stdout, /release of the node.*the default is untested/);
+  assert.match((await help("setup-node")).stdout, /release of the node.*0\.4\.4 are tested \(0\.4\.4\)/);
   assert.match((await help("zipp")).stderr, /NR-TASK-UNKNOWN[^]*Did you mean zip\?/);
 });
 

@@ -14,12 +14,13 @@ export default scenario("table")
   .testPeerWith((peer) => peer)
   .withRunDuration("120s")
   .build();`;
-const WITHOUT_VERSION = "51 of 51 offers tested; unknown-version doesn't apply to this build";
+const WITHOUT_VERSION = "offers tested; unknown-version doesn't apply to this build";
 
 for (const [version, summary] of variants({
   usual: [
-    ["0.3.6", WITHOUT_VERSION],
-    ["0.4.4", WITHOUT_VERSION],
+    ["0.3.6", `51 of 51 ${WITHOUT_VERSION}`],
+    // Release 0.4 checks the proof first, so a wrong root can be offered only by gossip.
+    ["0.4.4", `50 of 50 ${WITHOUT_VERSION}`],
   ],
   thorough: [["0.0.0", "53 of 53 offers tested"]],
 })) {
