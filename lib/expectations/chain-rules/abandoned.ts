@@ -55,7 +55,9 @@ export function* abandonedTransactionsReturn(facts: Facts): Iterable<Violation> 
 function mayBeOfEarlierEra({ plan, blocks }: Facts, tx: string, { slot }: SeenEvent): boolean {
   const firstSlot = plan.chain?.eras?.map(({ epoch }) => epoch * epochSlots(plan)).findLast((first) => first <= slot);
   if (firstSlot === undefined) return false;
-  return blocks.values().some(({ txs, parent }) => txs.includes(tx) && (blocks.get(parent)?.slot ?? 0) < firstSlot);
+  return [...blocks.values()].some(
+    ({ txs, parent }) => txs.includes(tx) && (blocks.get(parent)?.slot ?? 0) < firstSlot,
+  );
 }
 
 /** Returns true if a block is known to have had room for more transactions. */
