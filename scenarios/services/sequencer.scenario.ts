@@ -7,7 +7,8 @@ const CHANNEL = "5e".repeat(32);
  * and publish in order afterwards. This needs real nodes: run it with `--node-bin`.
  */
 export default scenario("sequencer")
-  .needs("real-nodes")
+  // The node lost its command `inscribe` with release 0.3. Master reports no version, but has private notes.
+  .needs("real-nodes", "open-notes", { version: "<0.3" })
   .topologyWith((t) => t.validators(1).securityParam(5).activeSlotCoeff(0.5))
   .wallet("payer", { notes: { count: 30, value: 10_000_000 } })
   .service("sequencer", {
