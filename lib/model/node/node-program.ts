@@ -236,7 +236,7 @@ export interface NodeProgram {
 
 /** The nodes of a plan whose program was found. */
 export interface PreparedNodes {
-  /** What other builds of this kind of node offer, but this one doesn't. */
+  /** The parts that this build lacks, although other builds of the node have them. */
   readonly lacks?: readonly BuildPart[];
   /** Absent if the nodes are of a custom kind. */
   readonly found?: FoundProgram;

@@ -1,4 +1,4 @@
-/** What differs between builds of the node. Each folder of `generations` describes the builds of one generation. */
+/** The differences between builds of the node. Each folder of `generations` describes the builds of one generation. */
 
 import type { Json } from "../../model/json.ts";
 import type { RenderedFile } from "../../model/node/node-program.ts";

@@ -17,7 +17,7 @@ export interface RunFacts {
   readonly version?: string | undefined;
 }
 
-/** What only the nodes' program can tell. */
+/** The facts that only the nodes' program can tell. */
 export interface SeenBuild {
   readonly version?: string | undefined;
   readonly lacks?: readonly BuildPart[] | undefined;

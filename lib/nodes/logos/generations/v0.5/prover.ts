@@ -64,7 +64,7 @@ interface Proved {
   readonly proof: object;
 }
 
-/** What a node's wallet is asked to prove. Without `inputs`, it chooses them among the notes of `payers`. */
+/** A transfer for a node's wallet to prove. Without `inputs`, it chooses them among the notes of `payers`. */
 export interface Order {
   readonly tip: HeaderId | null;
   readonly messages: readonly Message[];
