@@ -15,6 +15,9 @@ import { finalPanics, type LoggedPanic, type Panic, panicsIn } from "../model/lo
 import type { NodeStop } from "../model/node/node-stop.ts";
 import type { StartSettings } from "../model/node/start-settings.ts";
 
+/** A stop's event records at most this many panics. The check of the logs reports any further ones. */
+const MOST_PANICS = 20;
+
 /**
  * The base class of every backend's cluster. Everything that custom code may call is a property instead of a method, so
  * that it can be destructured: `const { node, running } = ctx.cluster`.
@@ -97,13 +100,11 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
     if (stop) {
       // This also keeps these panics from explaining the node's next crash.
       const last = stop.code ? this.#finalPanics(exit.node, this) : [];
-      const [first] = stop.code && sinceRequest ? panicsIn(sinceRequest) : last;
-      const panic = first && {
-        ...(first.location !== undefined && { location: first.location }),
-        message: first.message,
-        ...(first.values !== undefined && { values: first.values }),
-      };
-      this.#events.emit("node.stopped", { node: exit.node, start: exit.start, ...stop, ...(panic && { panic }) });
+      const isFailure = Boolean(stop.code) || stop.outcome !== "clean";
+      const logged = isFailure && sinceRequest ? [...panicsIn(sinceRequest)] : last.slice(0, 1);
+      const [panic, ...laterPanics] = logged.slice(0, MOST_PANICS).map(({ time: _time, ...untimed }) => untimed);
+      const panics = { ...(panic && { panic }), ...(laterPanics.length > 0 && { laterPanics }) };
+      this.#events.emit("node.stopped", { node: exit.node, start: exit.start, ...stop, ...panics });
     }
     // Even if the node may exit, its exit is unexpected if the backend killed it or another program took its port.
     const mayExit = this.#mayExit.has(exit.node) || this.#disks.get(exit.node) === "full";

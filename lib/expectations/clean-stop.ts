@@ -4,6 +4,7 @@ import { largest } from "../core/statistics/extremes.ts";
 import type { EventOf } from "../model/events/events.ts";
 import { costlyProof } from "../model/evidence/folds/proving.ts";
 import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
+import { panicsOf } from "../model/node/node-stop.ts";
 import type { Violation } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { notJudged } from "./judging/judgements.ts";
@@ -58,7 +59,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     // A slow proof can delay some stops, but it can't explain a build that had to be killed at every stop.
     const neverStops = stops.length > 1 && stops.every(({ outcome }) => outcome === "killed");
     const mayBeProving = costlyProof(events) !== undefined && !neverStops;
-    const violations = stops.flatMap((stop) => findingOf(stop, stop.seq > judgedAt, withinMs, mayBeProving) ?? []);
+    const violations = stops.flatMap((stop) => findViolations(stop, stop.seq > judgedAt, withinMs, mayBeProving));
     const all = counted(stops.length, violations.length === 0 ? "clean stop" : "stop");
     const when = atEnd === stops.length ? "all" : atEnd || "none";
     return judgeViolations(evidence, {
@@ -75,8 +76,8 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, mayBeProving: boolean): Violation | undefined {
-  const { node, t, ms, asked, outcome, code, signal, panic } = stop;
+function findViolations(stop: Stop, atEnd: boolean, withinMs: number | null, mayBeProving: boolean): Violation[] {
+  const { node, t, ms, asked, outcome, code, signal } = stop;
   const request = `${asked} ${atEnd ? "at the end of the run" : atTime(t - ms)}`;
   const found = (kind: string, text: string, fields: Violation["fields"] = {}) => ({
     kind,
@@ -85,24 +86,26 @@ function findingOf(stop: Stop, atEnd: boolean, withinMs: number | null, mayBePro
     atMs: t,
     fields: { atEnd, ...fields },
   });
-  if (panic) {
-    const { location = null, message, values } = panic;
+  const panics = panicsOf(stop).map(({ location = null, message, values }) => {
     const text = `panicked after ${request}${location === null ? "" : `, in ${location}`}: ${message}`;
     return found("panic-at-stop", values ? `${text} (${values})` : text, {
       location,
       message,
       ...(values && { values }),
     });
-  }
-  if (outcome === "crashed") {
-    return found("crash-at-stop", `ended with ${signal ?? `exit code ${code}`} after ${request}`, { code, signal });
+  });
+  // A panic that is a known bug must not hide how the node ended, or how long that took.
+  const isExplained = panics.length > 0 && signal === null;
+  if (outcome === "crashed" && !isExplained) {
+    const text = `ended with ${signal ?? `exit code ${code}`} after ${request}`;
+    return [...panics, found("crash-at-stop", text, { code, signal })];
   }
   const late = { lateSinceMs: t - ms };
   if (outcome === "killed") {
     const text = `was still running ${seconds(ms)} after ${request}, and was killed`;
-    return { ...found("no-stop", text, { mayBeProving }), ...late };
+    return [...panics, { ...found("no-stop", text, { mayBeProving }), ...late }];
   }
-  if (withinMs === null || ms <= withinMs) return undefined;
+  if (withinMs === null || ms <= withinMs) return panics;
   const text = `took ${duration(ms)} to stop after ${request}; at most ${formatDuration(withinMs)} allowed`;
-  return { ...found("slow-stop", text, { ms }), ...late, lateByMs: ms - withinMs };
+  return [...panics, { ...found("slow-stop", text, { ms }), ...late, lateByMs: ms - withinMs }];
 }

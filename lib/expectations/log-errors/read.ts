@@ -15,6 +15,7 @@ import {
   timeOfLine,
   withFollowing,
 } from "../../model/logs/log-text.ts";
+import { panicsOf } from "../../model/node/node-stop.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";
@@ -150,7 +151,7 @@ class Errors {
     const { cluster, recorded = [], wallAtStart } = this.#ctx;
     const allowed = recorded.flatMap((one) => (one.type === "node.ended" && one.node === node && one.panics) || []);
     // The check `clean-stop` reports these panics.
-    const ofStops = recorded.flatMap((one) => (one.type === "node.stopped" && one.node === node && one.panic) || []);
+    const ofStops = recorded.flatMap((one) => (one.type === "node.stopped" && one.node === node ? panicsOf(one) : []));
     const isRepeat = repeatedPanics();
     let isFirst = true;
     let dated = "";

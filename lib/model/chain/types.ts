@@ -174,7 +174,8 @@ export interface ChainInfo {
   /** Slot of the tip block. */
   readonly slot: number;
   readonly height: number;
-  readonly mode: "Bootstrapping" | "Online";
+  /** `Unknown` if a newer node reports a state that nomos-run doesn't know. */
+  readonly mode: "Bootstrapping" | "Online" | "Unknown";
 }
 
 /** The result of a check, with the reason if it failed. */

@@ -204,13 +204,16 @@ export function* panicsIn(log: Iterable<string>): Generator<LoggedPanic> {
   }
 }
 
-/** Returns a test for the second report of one panic: a node prints it with a time and without, in either order. */
+/**
+ * Returns a test for the second report of one panic. A node prints a panic with a time and without, in either order,
+ * and the reports of other panics may come between the two.
+ */
 export function repeatedPanics(): (panic: LoggedPanic) => boolean {
-  let last: LoggedPanic | undefined;
-  return (panic) => {
-    const isSame = last?.location === panic.location && last?.message === panic.message;
-    const isRepeat = isSame && (last?.time === undefined) !== (panic.time === undefined);
-    last = isRepeat ? undefined : panic;
-    return isRepeat;
+  const timedMinusPlain = new Map<string, number>();
+  return ({ location, message, time }) => {
+    const key = `${location} ${message}`;
+    const [before, step] = [timedMinusPlain.get(key) ?? 0, time === undefined ? -1 : 1];
+    timedMinusPlain.set(key, before + step);
+    return before * step < 0;
   };
 }

@@ -35,7 +35,14 @@ export const nodeStop = v.object({
   signal: v.nullable(v.string()),
   /** Set if its log ends with a panic. A `logos` node has the same exit code with and without one. */
   panic: v.optional(loggedPanic),
+  /** The stop's other panics. Each may be another bug, because the threads of a stopping node fail independently. */
+  laterPanics: v.optional(v.array(loggedPanic)),
 });
 
 /** What a backend saw of a stop. */
 export type NodeStop = Omit<v.InferOutput<typeof nodeStop>, "node" | "start" | "panic">;
+
+/** Returns all panics of a stop, in the order of the log. */
+export function panicsOf({ panic, laterPanics = [] }: v.InferOutput<typeof nodeStop>) {
+  return panic ? [panic, ...laterPanics] : [];
+}

@@ -201,6 +201,16 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: ["0.3.7", ...DECEMBER_2026],
   },
   {
+    // The API's server outlives the framework, and its handlers expect that they can still reach a service.
+    id: "request-during-stop",
+    title: "a request that arrives while the node stops makes it panic",
+    expectation: "clean-stop",
+    kind: "panic-at-stop",
+    // The end of the message is the framework's error for a runner that has already ended.
+    where: { location: { pattern: "/src/api\\.rs:" }, message: { pattern: ": Dead\\(" } },
+    confirmedIn: ["0.4.4"],
+  },
+  {
     id: "malformed-claim-accepted",
     title: "a claim of mined rewards with an unreadable address counts as one without an address",
     expectation: "odd-requests",

@@ -33,7 +33,7 @@ export class Starts {
       this.#latest.set(node, latest);
       if (this.#isAltered(running)) events.emit("node.altered", { node, start });
       const isLater = start > 1 || planned.joinsLate;
-      if (periodMs && isLater && mode !== "Online") events.emit("node.bootstrapping", { node, start, periodMs });
+      if (periodMs && isLater && mode === "Bootstrapping") events.emit("node.bootstrapping", { node, start, periodMs });
     }
     if (latest.start !== start || latest.isOnline || mode !== "Online") return;
     latest.isOnline = true;

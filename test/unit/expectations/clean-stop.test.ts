@@ -10,6 +10,7 @@ import { cleanStop } from "../../../lib/expectations/clean-stop.ts";
 import { CLEAR_CONDITIONS } from "../../../lib/model/conditions.ts";
 import type { EventData } from "../../../lib/model/events/events.ts";
 import { Excuses } from "../../../lib/model/evidence/judgement/excuses.ts";
+import { panicsIn } from "../../../lib/model/logs/log-text.ts";
 import { recognises } from "../../../lib/model/node/known-fault.ts";
 import type { NodeClient } from "../../../lib/model/node/node-client.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
@@ -40,6 +41,35 @@ test("the clean-stop check has a separate kind of finding for each kind of bad s
   assert.equal(kindOf(KILLED), "no-stop");
   assert.equal(kindOf({ outcome: "crashed", code: null, signal: "SIGSEGV" }), "crash-at-stop");
   assert.equal(kindOf({ panic: { message: "closed" } }), "panic-at-stop");
+});
+
+test("a known panic hides neither another panic of the same stop, nor a hang, a crash or a slow stop", () => {
+  const panic = { message: "Cannot drop a runtime in a context where blocking is not allowed." };
+  const findNew = (stop: Partial<EventData<"node.stopped">>, withinMs: number | null = null) => {
+    const recording = new Recording(planOf({ validators: 2, executors: 0 })).boot().opened(1, 0);
+    recording.at(60_000, "node.stopped", { ...CLEAN, panic, ...stop }).closed(40, 30);
+    const { violations = [] } = cleanStop.judge(recording.evidence(), { withinMs });
+    return violations
+      .filter((one) => !LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, one)))
+      .map((one) => one.kind);
+  };
+  const location = "services/chain/chain-service/src/api.rs:135:14";
+  assert.deepEqual(findNew({ laterPanics: [{ location, message: "Relay is missing.: Dead(RecvError(()))" }] }), []);
+  assert.deepEqual(findNew({ laterPanics: [{ location, message: "index out of bounds" }] }), ["panic-at-stop"]);
+  assert.deepEqual(findNew(KILLED), ["no-stop"]);
+  assert.deepEqual(findNew({ outcome: "crashed", code: null, signal: "SIGSEGV" }), ["crash-at-stop"]);
+  assert.deepEqual(findNew({}, 50), ["slow-stop"]);
+});
+
+test("two panics whose plain and timed reports interleave count once each", () => {
+  const plain = (message: string) => `A panic occurred: ${message} at src/a.rs:1:2`;
+  const timed = (message: string) =>
+    `2027-01-08T14:47:51.934039Z ERROR node: A panic occurred panic_payload="${message}" panic_location="src/a.rs:1:2"`;
+  const log = [plain("first"), plain("second"), timed("first"), timed("second"), plain("first"), timed("first")];
+  assert.deepEqual(
+    [...panicsIn(log)].map(({ message }) => message),
+    ["first", "second", "first"],
+  );
 });
 
 test("the clean-stop check ignores a node that was stopped before it first answered", () => {

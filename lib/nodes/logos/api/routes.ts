@@ -8,25 +8,34 @@ import { slotsSchema } from "../slots.ts";
 import { type InscribeOp, inscriptionId, type LogosOp } from "../transactions/transaction.ts";
 
 const tipSchema = v.object({ lib: hex32Schema, tip: hex32Schema, slot: u64Schema, height: u64Schema });
-const online = (isOnline: boolean): ChainInfo["mode"] => (isOnline ? "Online" : "Bootstrapping");
+const stateSchema = v.picklist(["Online", "Bootstrapping"]);
+const startedSchema = v.object({ Started: stateSchema });
 
-const startedOnline = v.object({ Started: v.literal("Online") });
+/** Reads the two older forms of a node's state, and the phase, which newer releases report beside the state. */
+function readMode(mode: unknown, phase: unknown): ChainInfo["mode"] {
+  if (v.is(stateSchema, mode)) return mode;
+  if (v.is(startedSchema, mode)) return mode.Started;
+  if (mode === "AwaitingStart" || phase === "AwaitingGenesisTime") return "Bootstrapping";
+  if (phase === "ProlongedBootstrapPeriod") return "Bootstrapping";
+  return phase === "Following" ? "Online" : "Unknown";
+}
 
 /** Different releases report the chain's state in three different formats. */
 const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.union([
   v.pipe(
     v.object({
-      cryptarchia_info: v.object({ ...tipSchema.entries, state: v.optional(v.picklist(["Online", "Bootstrapping"])) }),
+      cryptarchia_info: v.object({ ...tipSchema.entries, state: v.optional(stateSchema) }),
       mode: v.optional(v.unknown()),
+      phase: v.optional(v.unknown()),
     }),
-    v.transform(({ cryptarchia_info: { state, ...tip }, mode }) => ({
+    v.transform(({ cryptarchia_info: { state, ...tip }, mode, phase }) => ({
       ...tip,
-      mode: online(state ? state === "Online" : mode === undefined || v.is(startedOnline, mode)),
+      mode: state ?? readMode(mode, phase),
     })),
   ),
   v.pipe(
     v.object({ ...tipSchema.entries, mode: v.string() }),
-    v.transform(({ mode, ...tip }) => ({ ...tip, mode: online(mode === "Online") })),
+    v.transform(({ mode, ...tip }) => ({ ...tip, mode: readMode(mode, undefined) })),
   ),
 ]);
 

@@ -28,7 +28,8 @@ export async function whyNotOnline({ client }: RunningNode, options: CallOptions
   // A node that restarts with a final block calls itself online while it still downloads.
   const phase = (await client.startPhase?.(options)) ?? null;
   if (phase !== null) return `is in the phase ${phase}`;
-  return mode === "Online" ? null : `is ${mode.toLowerCase()}`;
+  // A wait for an unknown state to end could never succeed.
+  return mode === "Bootstrapping" ? "is bootstrapping" : null;
 }
 
 function downText(name: string, why: string | undefined): string {

@@ -88,3 +88,14 @@ test("a new kind of operation changes nothing in how the known operations of a b
     }
   }
 });
+
+test("an unknown state of the chain is taken from the phase, and stays unknown if the phase is unknown too", async () => {
+  const { answer } = recorded.exchanges.findLast(({ path }) => path === "/cryptarchia/info") ?? assert.fail();
+  const readMode = async (phase: string) => {
+    const info = JSON.parse(answer);
+    const text = JSON.stringify({ ...info, phase, cryptarchia_info: { ...info.cryptarchia_info, state: "Novel" } });
+    return (await read(LOGOS_ROUTES.info, text)).value.mode;
+  };
+  const modes = await Promise.all(["Following", "ProlongedBootstrapPeriod", "Novel"].map(readMode));
+  assert.deepEqual(modes, ["Online", "Bootstrapping", "Unknown"]);
+});
