@@ -151,6 +151,8 @@ export type ClaimAnswer =
 export interface OperationsClient {
   /** Asks which of the chain's features this build lacks. Absent if builds don't differ in their operations. */
   lacks?(signal: AbortSignal): Promise<readonly ChainFeature[]>;
+  /** Asks for the limits that the node applies now. Null if it doesn't tell them. */
+  limits?(signal: AbortSignal): Promise<Pick<ChainLimits, "messageBytes" | "blockBytes" | "blockTxs"> | null>;
   /** Returns a function that computes a fee which is high enough for several price increases. */
   prices(signal: AbortSignal): Promise<(acts: readonly Act[]) => number>;
   build(acts: readonly Act[], signal: AbortSignal): Promise<BuiltTx>;

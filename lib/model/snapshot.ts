@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { CodedError } from "../core/errors.ts";
+import { hex32Schema } from "./chain/json.ts";
 import type { ChainDefinition } from "./node/chain-definition.ts";
 import { chainSettingsOf } from "./node/node-settings.ts";
 import { type Plan, PlanSchema, wholeFromOne } from "./plan.ts";
@@ -27,6 +28,16 @@ const state = v.object({
   /** The digest of the node's archive. */
   sha256: v.string(),
 });
+
+const privateNote = v.object({
+  value: count,
+  nonce: hex32Schema,
+  owner: hex32Schema,
+  /** The saved nodes whose wallets have the note. */
+  knownTo: v.array(nodeName),
+});
+/** The content of a note that the run has made, and of which the chain shows only a commitment. */
+export type PrivateNote = v.InferOutput<typeof privateNote>;
 
 /** Schema of `snapshot.json`. */
 export const ManifestSchema = v.object({
@@ -60,6 +71,8 @@ export const ManifestSchema = v.object({
     firstStartMs: v.optional(count),
   }),
   states: v.pipe(v.array(state), v.nonEmpty()),
+  /** A later run needs these to spend the notes, and to follow the ledger. */
+  privateNotes: v.optional(v.array(privateNote)),
 });
 export type Manifest = v.InferOutput<typeof ManifestSchema>;
 

@@ -84,6 +84,7 @@ export function droppersOf(
     ({ leader }) => leader,
   );
   const { isUndisturbed } = foldStakeAlive(evidence, window);
+  const isOnOtherBranch = otherBranchFinder(chain);
   const due = new Map<string, number>();
   const dropped = new Map<string, (Span & { readonly text: string })[]>();
   for (const life of accepted) {
@@ -100,6 +101,8 @@ export function droppersOf(
       // A second node's acceptance proves nothing if that node was down or cut off, because gossip couldn't have
       // reached it.
       if (again && !isUndisturbed(again.node, t, until)) continue;
+      // The transaction may follow a message or spend a note that the leader's branch lacks.
+      if (isOnOtherBranch(block, life.acceptances[0]?.t ?? t)) continue;
       // Another block included the transaction, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;
       getOrMake(dropped, node, () => []).push({
@@ -117,6 +120,22 @@ export function droppersOf(
     const summary = `${node} dropped ${findings.length} of ${all} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
     return [{ summary, findings, spans }];
   });
+}
+
+/** Returns a function that tells whether a block's branch lacks the highest block that the run had seen by a time. */
+function otherBranchFinder({ blocks }: ChainEvidence): (block: SeenEvent, t: number) => boolean {
+  const heads: SeenEvent[] = [];
+  for (const block of blocks.values()) {
+    const head = heads.at(-1);
+    if (!head || block.height > head.height || (block.height === head.height && block.block < head.block))
+      heads.push(block);
+  }
+  return (block, t) => {
+    const head = heads[smallestPassing((n) => (heads[n - 1]?.t ?? Number.POSITIVE_INFINITY) > t) - 2];
+    let at: SeenEvent | undefined = block;
+    while (head && at && at.height > head.height) at = blocks.get(at.parent);
+    return head !== undefined && at !== undefined && at.block !== head.block;
+  };
 }
 
 /** Returns the first block of a later slot. `blocks` must be sorted by slot. */

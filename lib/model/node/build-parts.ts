@@ -1,7 +1,7 @@
 /** The parts that only some builds of a node have, each with its name in messages. Only the program can tell. */
 export const BUILD_PARTS = {
   eras: "eras",
-  snapshots: "snapshots",
+
   "open-notes": "notes that anyone can read",
 } as const;
 

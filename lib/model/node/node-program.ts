@@ -15,7 +15,7 @@ import type { EventSink, ProgramBuild } from "../events/events.ts";
 import type { BlockOutline } from "../feed.ts";
 import type { Json } from "../json.ts";
 import type { Plan, PlannedNode, PlannedProgram } from "../plan.ts";
-import type { SnapshotSupport } from "../snapshot.ts";
+import type { Manifest, PrivateNote, SnapshotSupport } from "../snapshot.ts";
 import type { ValidationError } from "../validation-error.ts";
 import type { BuildPart } from "./build-parts.ts";
 import type { ChainLedger } from "./chain-ledger.ts";
@@ -74,6 +74,8 @@ export interface BindContext {
   giveUp?(error: CodedError): void;
   /** The run's clock. Absent if there is no run. */
   readonly clock?: Clock;
+  /** The snapshot that the run starts from. */
+  readonly snapshot?: Manifest | undefined;
   /** Counts how often a node has lost stored state so far. Absent if there is no run. */
   wipesOf?(node: string): number;
   /** Records what the clients see. Absent if there is no run. */
@@ -307,6 +309,8 @@ export interface BoundNodes extends NodeAccess {
    * `NodeChain.leaders` identifies the leader, or if only the logs do.
    */
   leadersOf?(block: BlockOutline): readonly string[] | null;
+  /** Returns the notes that the run has made so far. Absent if the chain shows them. */
+  privateNotes?(): readonly PrivateNote[];
   /** Absent if the nodes are of a custom kind. */
   identityOf?(node: string): NodeIdentity;
   /** The settings that `render` takes. Absent if it takes none. */

@@ -10,6 +10,12 @@ const ISSUES = "logos-blockchain/logos-blockchain";
 
 const oneOf = (...values: readonly string[]) => ({ pattern: `^(?:${values.join("|").replace(/[{}.]/g, "\\$&")})$` });
 
+/**
+ * After a restart within this time, in ms, the node's peers may still have its old connection. QUIC gives a connection
+ * up 10 s after its first unanswered packet, which may be a keep-alive 5 s after the node's end.
+ */
+const QUICK = { atMost: 15_000 };
+
 /** The routes that read the wallet's state at a block. */
 const AT_BLOCK = oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers");
 
@@ -102,8 +108,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "after a quick restart, a node believes that no peer wants its transactions and blocks, and publishes none",
     expectation: "transaction-inclusion",
     kind: "mute-after-restart",
-    // The node's peers must still have the old connection, which QUIC keeps for 10 s.
-    where: { downMs: { atMost: 10_000 } },
+
+    where: { downMs: QUICK },
     // If all the node's links are dead, a transaction gets stuck within the first few slots. If only one link is dead,
     // the other neighbours relay the node's transactions, so one gets stuck only after they stop.
     anyOf: [{ slotsBefore: { atMost: 10 } }, { lacksRelay: true }],
@@ -115,7 +121,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "after a quick restart, a node can publish nothing for minutes, so its blocks are lost",
     expectation: "propagation",
     kind: "unheard",
-    where: { downMs: { atMost: 10_000 }, heardBefore: { atMost: 3 } },
+    where: { downMs: QUICK, heardBefore: { atMost: 3 } },
     // Match only if the node logged the error `no peers`, or none of its usual errors. Any other error would point to a
     // different cause.
     anyOf: [{ usualError: "no peers" }, { usualError: null }],
@@ -130,7 +136,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "unheard",
     // Allow for some received blocks. Even without gossip, the node still polls its peers for their tips, and gets a
     // few fresh blocks that way.
-    where: { peersDownMs: { atMost: 10_000 }, receivedPercent: { atMost: 30 } },
+    where: { peersDownMs: QUICK, receivedPercent: { atMost: 30 } },
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: AUGUST_2026,
   },
@@ -139,7 +145,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "after a quick restart, a node sends no more blocks to some of its peers",
     expectation: "propagation",
     kind: "dead-link",
-    where: { downMs: { atMost: 10_000 } },
+    where: { downMs: QUICK },
     upstream: "libp2p/rust-libp2p#5097",
     confirmedIn: [...AUGUST_2026, "0.4.4"],
   },

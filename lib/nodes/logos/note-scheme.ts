@@ -1,4 +1,5 @@
 /** How a generation of the node represents money: as open notes, or as commitments and nullifiers. */
+
 import type { Clock } from "../../core/clock.ts";
 import type { HeaderId, MessageId, NoteId } from "../../model/chain/types.ts";
 import type { Json } from "../../model/json.ts";
@@ -7,6 +8,7 @@ import type { LedgerClient } from "../../model/node/ledger.ts";
 import type { CallOptions, NodeClient, Transport } from "../../model/node/node-client.ts";
 import type { ServiceClient } from "../../model/node/node-services.ts";
 import type { Act, ChainFeature, ChainLimits, OperationsClient } from "../../model/operations.ts";
+import type { PrivateNote } from "../../model/snapshot.ts";
 import type { Caller } from "../client/caller.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import type { KeyRule } from "./keys.ts";
@@ -31,6 +33,8 @@ export interface KeptNetwork {
   /** Null if another tool has made the genesis. */
   readonly genesisId: HeaderId | null;
   readonly clock: Clock;
+  /** The notes of the runs that made the snapshot from which this one starts. */
+  readonly saved: readonly PrivateNote[];
 }
 
 /** Replaces the parts of the nodes' clients that assume open notes. */
@@ -39,6 +43,8 @@ export interface NoteKeeper {
   connect(caller: Caller): void;
   /** Records that a node has lost its stored state. */
   forget(node: string): void;
+  /** Returns the notes that the run has made, for a snapshot. */
+  save(): readonly PrivateNote[];
   /** Returns the note that an input of a transfer stands for. */
   noteOf(input: string): NoteId;
   client(caller: Caller, open: NodeClient): Partial<NodeClient>;

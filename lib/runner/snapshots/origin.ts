@@ -7,6 +7,7 @@ import type { Binding } from "../../model/backend/binding.ts";
 import { genesisOf } from "../../model/node/node-kind.ts";
 import type { PreparedNodes } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { Manifest } from "../../model/snapshot.ts";
 import type { Network, Run } from "../run.ts";
 import { unpackState } from "./archives.ts";
 import { startAfter } from "./chain-start.ts";
@@ -14,6 +15,7 @@ import { checkGenesis, recordRestored } from "./store.ts";
 
 /** The snapshot that a run starts from. */
 export interface Origin {
+  readonly manifest: Manifest;
   /** The unpacked state of each node that the snapshot has. */
   readonly states: ReadonlyMap<string, string>;
   /** Returns the run's addresses and start time, adjusted to the saved chain. */
@@ -40,6 +42,7 @@ export async function openOrigin(run: Run, planned: NonNullable<Plan["snapshot"]
     states.set(node, await unpackState(snapshot, { of: node, node }, nodeKind.program, work.path));
   }
   return {
+    manifest,
     states,
     bind(reserved, { keepsChainStart = false }) {
       const { warning, ...start } = startAfter(manifest, plan, nodeKind, {

@@ -68,6 +68,9 @@ function plainStore(run: Run, network: Network): SnapshotStore {
         slot,
         ...(binding.firstStartMs !== undefined && { firstStartMs: binding.firstStartMs }),
       };
+      const privateNotes = network.access
+        .privateNotes?.()
+        .map((note) => ({ ...note, knownTo: note.knownTo.filter((node) => nodes.includes(node)) }));
       const saved = await writeSnapshot(
         to === undefined ? join(folder.path, "snapshots", name) : resolve(to),
         {
@@ -78,6 +81,7 @@ function plainStore(run: Run, network: Network): SnapshotStore {
           ...(proofs && { proofs }),
           network: networkOfPlan(plan),
           chain,
+          ...(privateNotes && { privateNotes }),
         },
         nodes.map(sourceOf),
       );

@@ -147,6 +147,7 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
       receiveMetrics,
       giveUp,
       clock,
+      snapshot: origin?.manifest,
       wipesOf: (name) =>
         foldWipes(recorder.events).filter(({ node }) => node === name).length +
         recorder.events.filter((event) => event.type === "node.wiped" && event.node === name).length,

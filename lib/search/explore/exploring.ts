@@ -421,5 +421,5 @@ export class Exploration {
 }
 
 function undrawn({ problems }: RefusedPlan): Trial {
-  return { verdict: "inconclusive", why: `no plan could be drawn: ${problems.at(-1)?.code}`, failures: [] };
+  return { verdict: "inconclusive", why: `no plan could be drawn: ${problems.at(-1)?.message}`, failures: [] };
 }

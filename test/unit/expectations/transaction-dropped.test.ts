@@ -18,9 +18,18 @@ interface Story {
   readonly leader?: string;
   /** True if validator-1 is paused in the meantime. */
   readonly paused?: boolean;
+  /** True if a longer branch than that of validator-1 existed when it accepted the transactions. */
+  readonly forked?: boolean;
 }
 
-function run({ taken, again, duplicate = false, leader = "validator-1", paused = false }: Story): Recording {
+function run({
+  taken,
+  again,
+  duplicate = false,
+  leader = "validator-1",
+  paused = false,
+  forked = false,
+}: Story): Recording {
   const recording = new Recording(plan).boot().opened(2, 0);
   const names = Array.from({ length: taken }, (_, n) => `tx${n}`);
   const ask = (t: number, node: string, tx: string, n: number, known: boolean) =>
@@ -28,6 +37,7 @@ function run({ taken, again, duplicate = false, leader = "validator-1", paused =
       .at(t, "tx.submitted", { workload: "transactions", n, tx, node, intended: 10_000 })
       .at(t, "tx.accepted", known ? { tx, node, duplicate: true } : { tx, node });
   for (let height = 1; height <= 4; height++) recording.block(height, { leader: "validator-0" });
+  if (forked) recording.block(5, { slot: 4, branch: "a", parent: "b4", on: ["validator-0"] });
   for (const [n, tx] of names.entries()) {
     recording.at(10_000, "tx.planned", { workload: "transactions", n, intended: 10_000 });
     ask(10_100, "validator-1", tx, n, false);
@@ -66,6 +76,10 @@ test("the transaction-inclusion check excuses a node that forwarded the transact
   assert.equal(judge(run({ taken: 25, again: 8, duplicate: true })).outcome, "passed");
   assert.equal(judge(run({ taken: 25, again: 8, leader: "validator-0" })).outcome, "passed");
   assert.equal(judge(run({ taken: 25, again: 8, paused: true })).outcome, "passed");
+});
+
+test("the transaction-inclusion check excuses a leader whose branch lacks the block that the transactions were made for", () => {
+  assert.equal(judge(run({ taken: 25, again: 8, forked: true })).outcome, "passed");
 });
 
 /**

@@ -139,7 +139,8 @@ function amongLeaders(stuck: number, { downMs = 500, from = 0, isThirdDown = fal
 test("a node that forwards no transactions is detected even if its neighbours lead often, and is a known bug only after a quick restart", () => {
   assert.deepEqual(amongLeaders(6), ["passed"]);
   assert.deepEqual(amongLeaders(25), ["passed", "mute-after-restart"]);
-  assert.deepEqual(amongLeaders(25, { downMs: 30_000 }), ["failed"]);
+  assert.deepEqual(amongLeaders(25, { downMs: 13_000 }), ["passed", "mute-after-restart"]);
+  assert.deepEqual(amongLeaders(25, { downMs: 16_000 }), ["failed"]);
   assert.deepEqual(amongLeaders(25, { from: 15 }), ["failed"], "it published at first");
   const relayed = amongLeaders(25, { from: 15, isThirdDown: true });
   assert.deepEqual(relayed, ["passed", "mute-after-restart"], "a third node relayed around the dead link at first");

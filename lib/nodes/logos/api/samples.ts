@@ -48,6 +48,11 @@ function unpayable(material: RequestMaterial) {
   return { mantle_tx: { ...forkIn(material), ops: [{ opcode: 0, payload }] }, ops_proofs: [{ ZkSig: NO_PROOF }] };
 }
 
+const payment = (material: RequestMaterial) => ({
+  ...payer(material),
+  recipient_public_key: material.key,
+  amount: 1_000,
+});
 const signing = ({ unknown, key }: RequestMaterial) => ({ tx_hash: unknown, pks: [key] });
 const channelSigning = ({ unknown }: RequestMaterial) => ({ tx_hash: unknown, pk: channelSigner().key });
 
@@ -128,6 +133,10 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   own(get("/mempool/view")),
   ownDecision(get("/blend/info")),
   ownDecision(get("/blend/transactions/pending")),
+  ownDecision(get("/blend/status")),
+  ownDecision(get("/blend/rewards")),
+  own(get("/wallet/addresses")),
+  get("/mantle/sdp/finalized/declarations/BN"),
   get("/chain/id"),
   get("/chain/fork"),
   get("/mantle/limits"),
@@ -213,11 +222,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   post("/mempool/add/tx", unpayable),
   ownDecision(post("/blend/transactions/disperse", unpayable)),
   {
-    ...post("/wallet/transactions/transfer-funds", (material) => ({
-      ...payer(material),
-      recipient_public_key: material.key,
-      amount: 1_000,
-    })),
+    ...post("/wallet/transactions/transfer-funds", payment),
     isOwnDecision: true,
     isFatal: ({ body }) => numberAt(body, "amount") === 0n,
   },
@@ -250,6 +255,13 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   ),
   malformed(post("/sdp/set-declaration-id", ({ unknown }) => unknown)),
   malformed(post("/sdp/activity", () => ({ Blend: { epoch: 0 } }))),
+  malformed(post("/wallet/transactions/prepare-transfer-funds", payment)),
+  malformed(
+    post("/wallet/notes/import", ({ key, unknown }) => ({
+      note: { value: 1, nonce: unknown, public_key: key, stake_public_key: key },
+      note_set: "ledger",
+    })),
+  ),
   malformed(post("/pow/claim", ({ key }) => ({ claim_address: key }))),
   post("/sdp/withdrawal", ({ unknown }) => unknown),
   malformed({ ...post("/admin/tracing/filter", () => ({})), method: "PUT" }),

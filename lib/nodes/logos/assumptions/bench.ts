@@ -96,6 +96,7 @@ export function keeperFor({ program, chain, clock }: Site): NoteKeeper | undefin
     deployment: parseYaml(chain.deployment, "the deployment file"),
     genesisId: chain.genesisId,
     clock,
+    saved: [],
   });
 }
 

@@ -65,7 +65,6 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const onFunded = (listener: (funding: Funding) => void) => void listeners.push(listener);
   const tell = (said: Funding) => {
     const funding = keeper && said.type === "chosen" ? { ...said, inputs: said.inputs.map(keeper.noteOf) } : said;
-
     for (const listener of listeners) listener(funding);
   };
   /** The build with which each node was last started. */
@@ -81,8 +80,11 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     deployment: parseYaml(first.chain.deployment, "the deployment file"),
     genesisId: first.chain.genesisId,
     clock: context.clock ?? systemClock,
+    saved: context.snapshot?.privateNotes ?? [],
   });
-  const wipes = new Map<string, number>();
+  // A start from a snapshot counts as a wipe, but the node keeps what its wallet knew.
+  const wipes = new Map(context.snapshot?.states.map(({ node }) => [node, 1]));
+  for (const { name } of context.snapshot ? plan.topology.nodes : []) if (!wipes.has(name)) keeper?.forget(name);
   let leaders: Leaders | undefined;
   const leadersOf = () => {
     const minted = () => chainLedgerOf().genesis.flatMap((one) => (one.type === "mint" ? one.outputs : []));
@@ -125,6 +127,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     ...(plan.nodeFiles === undefined && !patchesGenesis(plan) && { readBack }),
     genesisId,
     revision: () => declarationIds.size,
+    ...(keeper && { privateNotes: keeper.save }),
     // User-supplied node files bring their own keys.
     ...(plan.nodeFiles === undefined && { leadersOf: (block) => leadersOf().of(block) }),
 

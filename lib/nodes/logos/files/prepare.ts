@@ -48,12 +48,6 @@ function eraValidationErrors({ chain }: Plan, builds: readonly Build[]): Validat
   ];
 }
 
-function snapshotValidationErrors({ snapshot }: Plan, build: Build): ValidationError[] {
-  if (!snapshot || !build.dialect.notes.keep) return [];
-  const message = `${labelOf(build)} has private notes, and a snapshot doesn't hold the secrets that spend them`;
-  return [{ code: "NR-SNAPSHOT-FIT", path: "snapshot", message, hint: "Start the scenario at the genesis." }];
-}
-
 function differenceOf(one: ChainFiles, other: ChainFiles): string | undefined {
   const [ours = null, theirs = null] = [one, other].map(({ deployment }) => parseYaml(deployment, "a deployment file"));
   if (!isDeepStrictEqual(valueAt(ours, "header"), valueAt(theirs, "header"))) {
@@ -100,14 +94,14 @@ export async function prepareLogos(
     dialect: first.dialect,
     lacks: [
       ...(builds.some(({ dialect }) => isAbleTo(dialect, "eras")) ? [] : (["eras"] as const)),
-      ...(first.dialect.notes.keep ? (["snapshots", "open-notes"] as const) : []),
+      ...(first.dialect.notes.keep ? (["open-notes"] as const) : []),
     ],
 
     validationErrors: distinct([
       ...(ofProofs.validationErrors ?? []),
       ...chainValidationErrors(builds),
       ...eraValidationErrors(plan, builds),
-      ...snapshotValidationErrors(plan, first),
+
       ...limits.flatMap(({ validationErrors }) => validationErrors),
     ]),
     warnings: distinct([ofProofs, ...limits].flatMap(({ warnings = [] }) => warnings)),

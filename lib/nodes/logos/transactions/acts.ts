@@ -136,6 +136,17 @@ export function operationsClient(
       ];
     },
 
+    async limits(signal) {
+      const told = await caller.find(LOGOS_ROUTES.limits, {}, slowly(signal));
+      return (
+        told && {
+          messageBytes: told.max_op_data_size,
+          blockBytes: told.max_transactions_size,
+          blockTxs: told.max_transactions,
+        }
+      );
+    },
+
     async prices(signal) {
       const forms = await probeForms(caller, signal);
       // If a build doesn't report its prices, the fee reserve alone covers the initial ones.

@@ -5,14 +5,18 @@ import type { BlockUsage } from "../../../model/node/chain-rules.ts";
 import type { NodeClient } from "../../../model/node/node-client.ts";
 import type { Caller } from "../../client/caller.ts";
 import { get } from "../../real/client.ts";
+import { PRICES } from "../api/service-client.ts";
 import { bytesOf, gasOf } from "./costs.ts";
 import { headBytes } from "./transaction.ts";
 
 const list = v.array(v.unknown());
-const signed = v.object({ ChannelMultiSigProof: v.object({ signatures: list }) });
+const signed = v.object({
+  ChannelMultiSigProof: v.object({ signatures: v.union([list, v.record(v.string(), v.unknown())]) }),
+});
 const opSchema = v.object({ opcode: v.number(), payload: v.optional(v.unknown()) });
 
-const signaturesIn = (proof: unknown) => (v.is(signed, proof) ? proof.ChannelMultiSigProof.signatures : undefined);
+const signaturesIn = (proof: unknown) =>
+  v.is(signed, proof) ? Object.values(proof.ChannelMultiSigProof.signatures) : undefined;
 
 function total(parts: readonly (number | null)[]): number | null {
   return parts.every((part) => part !== null) ? sum(parts) : null;
@@ -40,11 +44,6 @@ export const USAGE = get<BlockUsage>(
       uncleSlots: uncle_headers.map(({ header }) => header.slot),
     })),
   ),
-);
-
-const PRICES = get(
-  "/mantle/gas-prices",
-  v.object({ tip: v.string(), execution_base_gas_price: u64Schema, storage_gas_price: u64Schema }),
 );
 
 /** Returns the client methods that read a block's resource usage and the resulting gas prices. */

@@ -45,7 +45,7 @@ export function spaceToGrow(space: Space, planner: Planner): Space | null {
   const lengthens = { lengthens: space.lengthens };
   const calm = planner.resolve(space.base, lengthens);
   const { snapshots } = planner.kindOf(calm).program;
-  if (!snapshots || space.build?.lacks.includes("snapshots")) return null;
+  if (!snapshots) return null;
   if (calm.plan.snapshot || calm.plan.nodeFiles || checkoutOf(calm.plan)) return null;
   // The genesis can't change later, so it has the wallets of all themes.
   const { chain, wallets, ...rest } = withWallets(space.base, TRANSFER_WALLETS);

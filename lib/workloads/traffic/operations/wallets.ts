@@ -59,7 +59,7 @@ const isOfDeclarations = (feature: ChainFeature | null) =>
 /** The wallets of the workload `operations`, and what they can send to this build. */
 export class OperationWallets {
   readonly #options: OperationsOptions;
-  readonly #chain: ChainOperations;
+  #chain: ChainOperations;
   readonly #named: NamedWallets;
   readonly #sent = new SentLog();
   readonly all: readonly OwnWallet[];
@@ -94,16 +94,18 @@ export class OperationWallets {
   }
 
   /**
-   * Asks the nodes which features their builds lack. Returns false if all builds of this kind have the same features.
+   * Asks the nodes for their limits, and which features their builds lack. Returns false if all builds of this kind have the same features.
    */
   async ask({ cluster, events, signal }: RunContext): Promise<boolean> {
     const names = () => [...this.sendable.kinds, ...this.sendable.flaws];
     const wanted = names();
     const nodes = cluster.running().filter((node) => this.#chain.at(node).lacks);
+    const told: Partial<ChainLimits>[] = [];
     for (const node of nodes) {
       try {
         const lacking = await this.#chain.at(node).lacks?.(signal);
         this.#features = this.#features.filter((feature) => !lacking?.includes(feature));
+        told.push((await this.#chain.at(node).limits?.(signal)) ?? {});
         // A snapshot can have the declarations of an earlier run.
         const declared = (await node.client.declarations?.({ signal }))?.map(({ zkId }) => zkId);
         for (const wallet of this.all) if (declared?.includes(wallet.key)) wallet.hasDeclared = true;
@@ -112,9 +114,30 @@ export class OperationWallets {
         if (signal.aborted || !(thrown instanceof CodedError)) throw thrown;
       }
     }
+    this.#adoptLimits(told);
     const lost = wanted.filter((name) => !names().includes(name));
     if (lost.length > 0) events.emit("operation.unsupported", { names: lost });
     return nodes.length > 0;
+  }
+
+  /** A patch, a checkout's template or a newer build may set other limits than the plan has assumed. */
+  #adoptLimits(told: readonly Partial<ChainLimits>[]): void {
+    const planned = this.#chain.limits;
+    const least = (key: keyof ChainLimits) => Math.min(planned[key], ...told.map((one) => one[key] ?? planned[key]));
+    const limits = {
+      ...planned,
+      messageBytes: least("messageBytes"),
+      blockBytes: least("blockBytes"),
+      blockTxs: least("blockTxs"),
+    };
+    this.#chain = { ...this.#chain, limits };
+    // A transaction just above these limits is valid for a node that allows more.
+    if (
+      told.some(
+        ({ messageBytes = 0, blockBytes = 0 }) => messageBytes > limits.messageBytes || blockBytes > limits.blockBytes,
+      )
+    )
+      this.#features = this.#features.filter((feature) => feature !== "excess");
   }
 
   /** Sends the simplest form of each operation that the workload will need, each from its own wallet. */

@@ -6,7 +6,7 @@ import type { Workload } from "../../../model/workload.ts";
 import { blockIntervalMs } from "../../../plan/forecast.ts";
 import { inOrder, nodeOf, Outcomes, timeOf } from "../actions.ts";
 import { allIncluded, fittedShare, untilOver, WorkloadStage } from "../stage.ts";
-import { detailsOf, type Operation } from "./action.ts";
+import { beyondLimits, detailsOf, type Operation } from "./action.ts";
 import type { OwnWallet } from "./action-run.ts";
 import { drawOperations } from "./draw.ts";
 import { KINDS } from "./kinds.ts";
@@ -67,7 +67,8 @@ export class OperationsWorkload implements Workload {
     const later = () => ctx.clock.sleep(ctx.plan.consensus.slotMs / 2, ctx.signal);
     return inOrder(ctx, actions, walletOf, async (action, n) => {
       const wallet = walletOf(action);
-      const isCarried = kinds.includes(action.kind) && (!action.flaw || flaws.includes(action.flaw));
+      const isKnown = kinds.includes(action.kind) && (!action.flaw || flaws.includes(action.flaw));
+      const isCarried = isKnown && beyondLimits(action, wallets.limits).length === 0;
       if (!isCarried || wallet.isSpoilt) {
         const why = isCarried
           ? "a wrong transaction or a probe may have spent the wallet's note"

@@ -1,4 +1,5 @@
 /** Compares our model of private notes with the recorded answers of the node's master. */
+
 import assert from "node:assert/strict";
 import test from "node:test";
 import * as v from "valibot";
@@ -7,6 +8,7 @@ import { PLAN } from "../../../../lib/nodes/logos/assumptions/bench.ts";
 import { costIn, decodeOp, type RawOp, transferSchema } from "../../../../lib/nodes/logos/generations/v0.5/decode.ts";
 import { commitmentOf, type Opening } from "../../../../lib/nodes/logos/generations/v0.5/encoding.ts";
 import { Notebook } from "../../../../lib/nodes/logos/generations/v0.5/notebook.ts";
+import { nodeKeys } from "../../../../lib/nodes/logos/keys.ts";
 import recorded from "./recorded/trials/master.json" with { type: "json" };
 
 interface Order {
@@ -79,4 +81,14 @@ test("the node's wallet refuses a fee that is one unit below our cost", () => {
     const cost = costIn([...tx_builder.mantle_tx.ops, { opcode: 0, payload }]);
     assert.equal(cost && cost.gas + cost.bytes, max_tx_fee + 1);
   }
+});
+
+test("a run from a snapshot can spend the saved notes, and gives its own notes other nonces", () => {
+  const output = { value: 5, pk: nodeKeys(PLAN.seed, "validator-0", "nullifier").fees.public };
+  const first = new Notebook(PLAN);
+  const [saved = assert.fail()] = first.make([output]);
+  const later = new Notebook(PLAN, JSON.parse(JSON.stringify(first.save())));
+  assert.deepEqual(later.spentBy(saved.nullifier ?? ""), saved);
+  assert.notEqual(later.make([output])[0]?.id, saved.id);
+  assert.equal(later.save().length, 2);
 });

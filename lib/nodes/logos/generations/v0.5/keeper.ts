@@ -46,7 +46,7 @@ const messagesOf = (message: TxDraft["message"]): Message[] =>
   message ? [{ type: "message", ...message, signer: channelSigner() }] : [];
 
 export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeeper {
-  const book = new Notebook(network.plan);
+  const book = new Notebook(network.plan, network.saved);
   const history = new History(network, book, messageDomain);
   const prover = new Prover(network, book, history);
   /** The height at which each note was last given to a payment. */
@@ -191,7 +191,7 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
     const feeOf = (shape: Shape) => Math.ceil(least(shape) * (1 + reservePercent / 100));
     const chosen = await plan(caller, payers, outputs, messages, feeOf, signal, (note) => isKnownTo(caller.node, note));
     if (!chosen) return { refusal: "the wallet doesn't have enough funds", isEarly: true };
-    const opened = prover.open([...outputs, ...chosen.change]);
+    const opened = book.make([...outputs, ...chosen.change]);
     const proved = await prover.fund(caller, { tip: null, messages, payers, outputs: opened, fee: chosen.fee }, signal);
     if ("refusal" in proved) return { refusal: proved.refusal, isEarly: true };
     const inputs = proved.payload.inputs.flatMap((nullifier) => book.spentBy(nullifier) ?? []).map(ownedNote);
@@ -211,6 +211,7 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
   return {
     connect: (caller) => prover.connect(caller),
     forget: (node) => book.forget(node),
+    save: () => book.save(),
     noteOf: (nullifier) => book.spentBy(nullifier)?.id ?? nullifier,
 
     client: (caller, { market, outline }) => ({

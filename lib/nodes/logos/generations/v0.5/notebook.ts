@@ -2,14 +2,20 @@
  * The secrets of a network's private notes. The chain shows only commitments and nullifiers, but the run has made all
  * keys and chooses the nonce of each note that it creates.
  */
+
 import { getOrMake } from "../../../../core/get-or-make.ts";
+import { deriveBytes } from "../../../../core/random.ts";
+import { fromLittleEndian } from "../../../../model/chain/scalars.ts";
 import type { Hex32, NoteId, NotePublicKey } from "../../../../model/chain/types.ts";
 import type { NewNote } from "../../../../model/node/chain-ledger.ts";
+import type { Output } from "../../../../model/node/ledger.ts";
+import type { PrivateNote } from "../../../../model/snapshot.ts";
 import { elementFromHex } from "../../../real/keys.ts";
 import type { NetworkPlan } from "../../../real/network.ts";
+import { FIELD } from "../../../real/poseidon2.ts";
 import { nodeKeys, nullifierKey, underRule } from "../../keys.ts";
 import { walletKeys } from "../../transactions/wallets.ts";
-import { commitmentOf, nullifierOf, type Opening } from "./encoding.ts";
+import { commitmentOf, nullifierOf, type Opening, openingOf } from "./encoding.ts";
 
 /** The owner of a leader's reward if several nodes may have made the block. */
 export const NOBODY = "";
@@ -35,7 +41,12 @@ export class Notebook {
   readonly #spenders = new Map<Hex32, KeptNote>();
   readonly #forgetful = new Set<string>();
 
-  constructor(plan: NetworkPlan) {
+  /** The notes whose nonces the run has chosen. */
+  readonly #made: KeptNote[] = [];
+  readonly #seed: string;
+
+  constructor(plan: NetworkPlan, saved: readonly PrivateNote[] = []) {
+    this.#seed = plan.seed;
     for (const key of underRule(walletKeys(plan), "nullifier")) this.#secrets.set(key.public, key.secret);
     for (const { name } of plan.topology.nodes) {
       const { stake, fees, blend } = nodeKeys(plan.seed, name, "nullifier");
@@ -44,6 +55,8 @@ export class Notebook {
         this.#holders.set(key.public, name);
       }
     }
+    for (const { value, owner, nonce, knownTo } of saved)
+      this.#made.push(this.open(openingOf(value, owner, elementFromHex(nonce)), new Set(knownTo)));
   }
 
   get(id: NoteId): KeptNote | undefined {
@@ -63,6 +76,22 @@ export class Notebook {
   open(opening: Opening, knownTo: KeptNote["knownTo"] = new Set()): KeptNote {
     const note = { id: commitmentOf(opening), owner: opening.public_key, value: BigInt(opening.value) };
     return this.#notes.get(note.id) ?? this.#add({ ...note, opening, knownTo });
+  }
+
+  /** Gives each output a nonce that no other note has. */
+  make(outputs: readonly Output[]): KeptNote[] {
+    return outputs.map(({ value, pk }) => {
+      const nonce = fromLittleEndian(deriveBytes(this.#seed, "logos", "nonce", this.#made.length)) % FIELD;
+      const note = this.open(openingOf(value, pk, nonce));
+      this.#made.push(note);
+      return note;
+    });
+  }
+
+  save(): PrivateNote[] {
+    return this.#made.flatMap(({ opening, owner, knownTo }) =>
+      opening && knownTo !== "all" ? { value: opening.value, nonce: opening.nonce, owner, knownTo: [...knownTo] } : [],
+    );
   }
 
   /** Records a note whose nonce only the node that made it knows. */

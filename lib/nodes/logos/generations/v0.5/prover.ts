@@ -89,7 +89,7 @@ export class Prover {
   readonly #nodes = new Map<string, Caller>();
   /** The nodes that are late with an import, so that no further payment waits for them. */
   readonly #late = new Set<string>();
-  #nonces = 0;
+
   /** The proof of another transaction, which makes a false proof whose points are on the curve. */
   #lastProof: object | undefined;
 
@@ -135,13 +135,6 @@ export class Prover {
     });
   }
 
-  /** Gives each output a nonce that no other note has. */
-  open(outputs: readonly Output[]): KeptNote[] {
-    const nonce = () =>
-      fromLittleEndian(deriveBytes(this.#network.plan.seed, "logos", "nonce", this.#nonces++)) % FIELD;
-    return outputs.map(({ value, pk }) => this.#book.open(openingOf(value, pk, nonce())));
-  }
-
   /** Builds a transaction of messages and one transfer. It waits until the transfer's inputs are old enough to spend. */
   async build(caller: Caller, acts: readonly Act[], signal: AbortSignal | undefined): Promise<BuiltTx> {
     const messages = acts.filter((act) => act.type === "message");
@@ -155,7 +148,7 @@ export class Prover {
         },
       );
     }
-    const outputs = this.open(transfer.outputs);
+    const outputs = this.#book.make(transfer.outputs);
     const proved =
       (await this.#prove(caller, messages, transfer, outputs, signal)) ??
       (await this.#forge(caller, transfer, outputs, signal));
