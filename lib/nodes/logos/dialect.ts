@@ -39,7 +39,7 @@ export interface NodeDialect {
   readonly choosesProtocol: boolean;
   /** Set if a node's own file names the release that it was written for. The node rewrites a file that names none. */
   readonly namesVersion?: true;
-  /** Spells a whole number of seconds. */
+  /** Spells a number of seconds. */
   duration(seconds: number): Json;
   /** Returns Kademlia's setting for the time between two searches for peers. */
   peerSearch(seconds: number): Json;
@@ -61,6 +61,13 @@ export interface Dialect extends NodeDialect {
   deployment(plan: NetworkPlan, chain: string, genesis: GenesisBlock): Json;
   /** The format of an older generation whose chain this build can continue, and its own format on such a chain. */
   readonly continues?: { readonly older: Dialect["genesis"]; readonly as: Dialect };
+}
+
+/** Rewrites the durations of a patch that are written as in release 0.2, such as `1.000000000`, so that it suits every build. */
+export function respellDurations(patch: Json, dialect: NodeDialect): Json {
+  return JSON.parse(JSON.stringify(patch), (_key, value) =>
+    typeof value === "string" && /^\d+\.\d{9}$/.test(value) ? dialect.duration(Number(value)) : value,
+  );
 }
 
 export function isWhole(dialect: NodeDialect): dialect is Dialect {

@@ -4,7 +4,7 @@ import { isWorkloadThat } from "../../../model/traits.ts";
 import { isObject, merge } from "../../merge.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
 import { BLEND_FROM } from "../../real/restrictions.ts";
-import type { Dialect } from "../dialect.ts";
+import { type Dialect, respellDurations } from "../dialect.ts";
 import { LEARNING_RATE } from "../protocol.ts";
 import type { GenesisBlock } from "./genesis.ts";
 
@@ -37,7 +37,10 @@ export const BLEND_WORK = {
 export const EASY_BLEND_WORK = { ...BLEND_WORK, base_difficulty: 8 };
 /** Returns the deployment file of a plan, with its patch. */
 export function deploymentFile(dialect: Dialect, plan: NetworkPlan, chain: string, genesis: GenesisBlock): object {
-  const file = merge(dialect.deployment(plan, chain, genesis), plan.chain?.deploymentPatch);
+  const file = merge(
+    dialect.deployment(plan, chain, genesis),
+    respellDurations(plan.chain?.deploymentPatch ?? {}, dialect),
+  );
   const eras = isObject(file) ? (file["eras"] ?? null) : null;
   if (!isObject(eras)) return file as object;
   // Convert the eras to a `Map`, because their keys must be numbers in the YAML file, and JSON has only string keys.

@@ -7,7 +7,7 @@ import { stakeOwnerOf } from "../../../model/twins.ts";
 import { merge } from "../../merge.ts";
 import type { NetworkPlan } from "../../real/network.ts";
 import { toYaml } from "../../real/yaml.ts";
-import type { Dialect, NodeDialect } from "../dialect.ts";
+import { type Dialect, type NodeDialect, respellDurations } from "../dialect.ts";
 import { PADDING_KEY, underRule } from "../keys.ts";
 import { type LogosNetwork, networkOf } from "../network.ts";
 import { walletKeys } from "../transactions/wallets.ts";
@@ -71,6 +71,9 @@ export function nodeFiles(
   const wallets = [...underRule(walletKeys(plan), dialect.notes.keyRule), ...shared];
   const padding = { ...own.keys.fees, public: PADDING_KEY, secret: PADDING_KEY };
   const keys = dialect.keyFiles({ ...own.keys, wallets, others: sendsOperations ? [padding] : [] });
-  const config = merge(merge(placeConfig(dialect, own, others), keys.config), patch) as object;
+  const config = merge(
+    merge(placeConfig(dialect, own, others), keys.config),
+    respellDurations(patch ?? {}, dialect),
+  ) as object;
   return [{ path: USER_FILE, content: toYaml(config) }, { path: DEPLOYMENT_FILE, content: deployment }, ...keys.files];
 }

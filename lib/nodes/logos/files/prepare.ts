@@ -3,6 +3,7 @@ import { CodedError, must } from "../../../core/errors.ts";
 import { wallNow } from "../../../host/machine/system-clock.ts";
 import type { PreparedNodes, PrepareRequest } from "../../../model/node/node-program.ts";
 import type { Plan } from "../../../model/plan.ts";
+import { isWorkloadThat } from "../../../model/traits.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import { readEnvironment } from "../../../plan/environment.ts";
 import type { Variables } from "../../real/ask-program.ts";
@@ -46,6 +47,20 @@ function eraValidationErrors({ chain }: Plan, builds: readonly Build[]): Validat
       "Remove eras from chainWith, or use release 0.4.0 or later with --node-bin alone.",
     ),
   ];
+}
+
+/**
+ * Refuses traffic that the run signs itself on a chain that leaves an older generation's rules. Such a transaction is
+ * valid only on one side of the boundary, so its loss would be blamed on the nodes.
+ */
+function boundaryValidationErrors({ chain, workloads }: Plan, builds: readonly Build[]): ValidationError[] {
+  if (!chain?.eras || builds.every(({ dialect }) => isAbleTo(dialect, "eras"))) return [];
+  const hint = "Use transactionsWith, which pays again after the boundary, or test each release in its own run.";
+  return workloads
+    .filter((one) => isWorkloadThat("sendsOperations")(one) || isWorkloadThat("sendsOddRequests")(one))
+    .map(({ kind, name }) =>
+      unsupported(`workloads.${name}`, `${kind} can't work across the change to the rules of release 0.4`, hint),
+    );
 }
 
 function differenceOf(one: ChainFiles, other: ChainFiles): string | undefined {
@@ -101,6 +116,7 @@ export async function prepareLogos(
       ...(ofProofs.validationErrors ?? []),
       ...chainValidationErrors(builds),
       ...eraValidationErrors(plan, builds),
+      ...boundaryValidationErrors(plan, builds),
 
       ...limits.flatMap(({ validationErrors }) => validationErrors),
     ]),

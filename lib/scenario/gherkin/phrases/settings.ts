@@ -108,7 +108,7 @@ export const SETTING_PHRASES: readonly Phrase[] = [
     const setting = path.trim().replace(/^eras\.0\./, "");
     if (Object.hasOwn(CONSENSUS, setting)) return CONSENSUS[setting]?.(cast, text.trim());
     cast.needs.add("logos");
-    cast.deploymentPatch = withValue(cast.deploymentPatch, keysOf(path), readValue(text, hasUnits(cast)));
+    cast.deploymentPatch = withValue(cast.deploymentPatch, keysOf(path), readValue(text));
     cast.build((scenario) => scenario.chainWith({ deploymentPatch: cast.deploymentPatch }));
   }),
 
@@ -162,9 +162,7 @@ function setPhases(cast: Cast, phases: Partial<EpochPhases>): void {
 }
 
 function override(cast: Cast, path: string, text: string): void {
-  cast.starts.patch = cast.sited(
-    withValue(cast.starts.patch?.value ?? {}, keysOf(path), readValue(text, hasUnits(cast))),
-  );
+  cast.starts.patch = cast.sited(withValue(cast.starts.patch?.value ?? {}, keysOf(path), readValue(text)));
 }
 
 function keysOf(path: string): readonly string[] {
@@ -181,19 +179,12 @@ function withValue(patch: Json | undefined, [key = "", ...rest]: readonly string
   return { ...object, [key]: rest.length === 0 ? value : withValue(object[key], rest, value) };
 }
 
-/** Returns true if the feature is for nodes whose durations have a unit. Any build with eras or LOGOS is one. */
-function hasUnits({ inLogos, boundary }: Cast): boolean {
-  return inLogos || boundary !== undefined;
-}
-
 /** Reads YAML, `seconds(1.5)` or `hex(ab01)`. */
-function readValue(text: string, withUnit = false): Json {
+function readValue(text: string): Json {
   const [, name, argument = ""] = /^(\w+)\s*\(\s*(.*?)\s*\)$/.exec(text.trim()) ?? [];
   if (name === undefined) return yamlOrText(text.trim());
   const [, seconds, fraction = ""] = /^(\d+)(?:\.(\d{1,9}))?$/.exec(argument) ?? [];
-  if (name === "seconds" && seconds !== undefined) {
-    return withUnit ? `${argument}s` : `${seconds}.${fraction.padEnd(9, "0")}`;
-  }
+  if (name === "seconds" && seconds !== undefined) return `${seconds}.${fraction.padEnd(9, "0")}`;
   if (name === "hex" && /^(0x)?([0-9a-f]{2})+$/i.test(argument)) return argument.replace(/^0x/i, "");
   const hint =
     'Write YAML, seconds(1.5) or hex(ab01). For a later genesis, use "the chain starts 60 seconds from now".';

@@ -15,7 +15,7 @@ import { nodesText, runningNode } from "./views.ts";
 
 /** The options of `node.declare`. */
 export interface DeclareOptions {
-  /** If true, the node itself chooses the note to lock. Older builds of the node refuse to choose a note. */
+  /** If true, the node itself chooses the note to lock. Release 0.4 takes a note of its Blend key, and older builds refuse. */
   readonly nodeChoosesNote?: boolean;
   /** The deadline of the call. */
   readonly within?: Duration;

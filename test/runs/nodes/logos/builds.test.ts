@@ -78,6 +78,34 @@ test("mixing releases with incompatible chains is refused, and the error names b
   ]);
 });
 
+test("a patch's duration in the oldest spelling is converted for a release that needs a unit", async (t) => {
+  const patch = { time: { backend: { update_interval: "2.500000000" } } };
+  const file = (version: string) => ({ file: release(scratch(t), version), patch });
+  const { refusals, render } = await prepare(
+    plannedForRealNodes(network().program("old", file("0.3.1")).program("new", file("0.3.6")).build()),
+  );
+  assert.deepEqual(refusals, []);
+  assert.match((await render()).own, /"update_interval": "2.500000000"/);
+  assert.match((await render("new")).own, /"update_interval": "2.5s"/);
+});
+
+test("operations are refused on a chain that changes from the rules of 0.3 to those of 0.4", async (t) => {
+  const file = (version: string) => ({ file: release(scratch(t), version) });
+  const upgrade = network()
+    .program("old", file("0.3.7"))
+    .program("new", file("0.4.4"))
+    .chainWith({ eras: [{ epoch: 1 }] });
+  const { refusals } = await prepare(
+    plannedForRealNodes(
+      upgrade
+        .operationsWith((ops) => ops.rate(1))
+        .withRunDuration("15m")
+        .build(),
+    ),
+  );
+  assert.deepEqual(refusals, ["operations can't work across the change to the rules of release 0.4"]);
+});
+
 test("a node checkout is refused if its keys are of an unknown kind, or if its genesis tool fails", async (t) => {
   await assert.rejects(prepare(fromCheckout(t, { publicKey: "ab".repeat(32) })), /writes no keys of a known kind/);
   await assert.rejects(prepare(fromCheckout(t, { parameters: "{}" })), /ceremony failed: .*`entropy_sources`/);

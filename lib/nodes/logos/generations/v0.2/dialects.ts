@@ -9,7 +9,7 @@ import { blendSettingsOf, commonParameters, minStakeOf, uncleParameters } from "
 import { type GenesisBlock, type GenesisForm, genesisBlock } from "../../files/genesis.ts";
 import { OPEN_NOTES } from "../../transactions/open-notes.ts";
 
-export const spellNanos = (seconds: number) => `${seconds}.000000000`;
+export const spellNanos = (seconds: number) => seconds.toFixed(9);
 
 /** Returns the rules for declarations, as releases 0.2 and 0.3 write them. */
 export function sdpByService(plan: NetworkPlan): Json {
