@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
-import type { EventOf } from "../model/events/events.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { costlyProof } from "../model/evidence/folds/proving.ts";
 import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
 import { panicsOf } from "../model/node/node-stop.ts";
@@ -46,12 +46,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
 
   judge(evidence, { withinMs }) {
     const { events } = evidence;
-    const answered = new Set(events.flatMap((one) => (one.type === "node.answered" ? `${one.node} ${one.start}` : [])));
-    // Judge only the stops of nodes that had answered, because a node that is still starting may not yet handle the
-    // signal.
-    const stops = events
-      .filter((event) => event.type === "node.stopped")
-      .filter(({ node, start }) => answered.has(`${node} ${start}`));
+    const stops = judgedStops(events);
     if (stops.length === 0) return notJudged("the run saw no node stop at its request");
     const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
     const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
@@ -75,6 +70,14 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     kindsOfViolation: kindsBy(),
   },
 };
+
+/** Returns the stops of nodes that had answered, because a node that is still starting may not yet handle the signal. */
+export function judgedStops(events: readonly RunEvent[]): Stop[] {
+  const answered = new Set(events.flatMap((one) => (one.type === "node.answered" ? `${one.node} ${one.start}` : [])));
+  return events
+    .filter((event) => event.type === "node.stopped")
+    .filter(({ node, start }) => answered.has(`${node} ${start}`));
+}
 
 function findViolations(stop: Stop, atEnd: boolean, withinMs: number | null, mayBeProving: boolean): Violation[] {
   const { node, t, ms, asked, outcome, code, signal } = stop;

@@ -27,6 +27,7 @@ export const NEEDS = [
   "mining",
   "eras",
   "open-notes",
+  "private-notes",
 
   "programs",
   ...CAPABILITIES,

@@ -45,7 +45,10 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
   const { runId, plan, nodeKind, genesis, clock } = context;
   const lost = Promise.withResolvers<CodedError>();
   // Ignore these errors until the chain has been found, because the checks of the addresses report them better.
-  const access = nodeKind.program.attach(options.own === null, (error) => chain && lost.resolve(error));
+  const access = nodeKind.program.attach(options.own === null, {
+    giveUp: (error) => chain && lost.resolve(error),
+    events: context.events,
+  });
   const nodes = plan.topology.nodes.map((planned) => {
     const bound = must(
       options.nodes.find(({ name }) => name === planned.name),

@@ -50,9 +50,18 @@ export function* estimatesFollowBlocks(facts: Facts): Iterable<Violation> {
     const [line] = lines;
     if (!line || filled === null) continue;
     facts.tally();
-    const dueAfter = (before: number) => nextEstimate(before, filled, passed, facts.plan.consensus.f, epochs);
+    const dueAfter = (before: number, round = toThousandths) =>
+      nextEstimate(
+        before,
+        filled / epochs.countedSlots,
+        passed,
+        round(facts.plan.consensus.f),
+        round(epochs.learningRate),
+      );
     // Allow a small error, because nodes round down in each step, and JavaScript numbers lose digits of 64-bit values.
-    if (lines.some(({ before, after }) => Math.abs(after - dueAfter(before)) <= 2 * passed + before * 1e-9)) continue;
+    const fits = (round: (value: number) => number) =>
+      lines.some(({ before, after }) => Math.abs(after - dueAfter(before, round)) <= 2 * passed + before * 1e-9);
+    if (fits(toThousandths) || fits(Number)) continue;
     const due = Math.round(dueAfter(line.before));
     const did = `estimated a total stake of ${line.after} for block ${short(block)} in epoch ${epoch + passed}, but ${line.before} before it and ${counted(filled, "filled slot")} of ${epochs.countedSlots} give ${due}`;
     yield breach("estimate-off-rule", seen, did, { epoch: epoch + passed, said: line.after, due });
@@ -82,13 +91,15 @@ function filledSlots(
   return filled.size;
 }
 
+/** Releases up to 0.4 cut f and the learning rate off after three decimals. Later builds compute exactly. */
+const toThousandths = (value: number) => Math.trunc(value * 1_000) / 1_000;
+
 /**
  * Returns the estimate of the total stake that a node should compute next.
+ * @param filled the share of the counted slots that were filled
  * @param passed the number of epochs that have ended. All but the first were empty
  */
-function nextEstimate(before: number, filled: number, passed: number, f: number, epochs: Epochs): number {
-  // Truncate both parameters to three decimals, as the nodes do.
-  const [rate = 0, chance = 0] = [epochs.learningRate, f].map((value) => Math.trunc(value * 1_000) / 1_000);
-  const corrected = before * (1 - rate * (1 - filled / (epochs.countedSlots * chance)));
+function nextEstimate(before: number, filled: number, passed: number, f: number, rate: number): number {
+  const corrected = before * (1 - rate * (1 - filled / f));
   return Math.max(1, corrected * Math.max(0, 1 - rate) ** (passed - 1));
 }

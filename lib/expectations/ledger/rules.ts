@@ -154,10 +154,10 @@ class Draft {
   /** A transfer of private notes proves that its inputs are under a root. The notes of its own transaction count too. */
   #checkRoot({ height, window }: SpentRoot, inputs: readonly NoteId[]): void {
     if (height === null)
-      return this.#breach(null, "unknown-root", "spends from a root that no earlier block of its chain has");
+      return this.#breach("notes", "unknown-root", "spends from a root that no earlier block of its chain has");
     if (this.#place.height > height + 1 + window) {
       const does = `spends from the root of height ${height}, which was replaced more than ${window} blocks ago`;
-      this.#breach(null, "root-too-old", does);
+      this.#breach("notes", "root-too-old", does);
     }
     const young = inputs.find((id) => !this.#ownNotes.has(id) && (this.#notes.get(id)?.madeIn.height ?? 0) > height);
     if (young)

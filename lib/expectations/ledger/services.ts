@@ -33,7 +33,9 @@ export async function compareDeclarations(visit: Visit): Promise<{ asked: number
     const its = listed.get(id);
     // A missing declaration is fine if it was withdrawn or can lapse, because nodes remove it some epochs later.
     if (!its && (own?.isWithdrawn || ledger.declarationsLapse)) return [];
-    const said = standingOf(its && { ...its, nonce: own?.nonce === null ? null : its.nonce });
+    // The state is unknown if the node reports it in a newer form.
+    const isWithdrawn = its?.isWithdrawn ?? own?.isWithdrawn ?? false;
+    const said = standingOf(its && { isWithdrawn, nonce: own?.nonce === null ? null : its.nonce });
     const model = standingOf(own);
     if (said === model) return [];
     const block = own?.changedIn ?? state.block;

@@ -18,6 +18,7 @@ import {
 import { panicsOf } from "../../model/node/node-stop.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Violation } from "../../model/verdict.ts";
+import { cleanStop, judgedStops } from "../clean-stop.ts";
 import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";
 import { countOf, errorViolation, type FaultsAt, type Group, panicViolation } from "./findings.ts";
 import { missedTransactions, ownTransactions } from "./lacked-transactions.ts";
@@ -148,10 +149,13 @@ class Errors {
 
   /** Yields the errors of a node's log, and notes its panics on the way. */
   *#errorsIn(node: string, log: Iterable<string>): Generator<LoggedError> {
-    const { cluster, recorded = [], wallAtStart } = this.#ctx;
+    const { cluster, plan, recorded = [], wallAtStart } = this.#ctx;
     const allowed = recorded.flatMap((one) => (one.type === "node.ended" && one.node === node && one.panics) || []);
     // The check `clean-stop` reports these panics.
-    const ofStops = recorded.flatMap((one) => (one.type === "node.stopped" && one.node === node ? panicsOf(one) : []));
+    const judged = plan.expectations.some(({ kind, custom }) => kind === cleanStop.kind && !custom)
+      ? judgedStops(recorded)
+      : [];
+    const ofStops = judged.filter((stop) => stop.node === node).flatMap(panicsOf);
     const isRepeat = repeatedPanics();
     let isFirst = true;
     let dated = "";

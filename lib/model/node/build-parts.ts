@@ -3,6 +3,7 @@ export const BUILD_PARTS = {
   eras: "eras",
 
   "open-notes": "notes that anyone can read",
+  "private-notes": "private notes",
 } as const;
 
 export type BuildPart = keyof typeof BUILD_PARTS;

@@ -141,7 +141,9 @@ export interface LedgerReader {
   statuses?(txs: readonly TxHash[], options: CallOptions): Promise<readonly TxStatus[]>;
   /** Returns the zero id for a channel without messages. */
   channelTip?(channel: ChannelId, options: CallOptions): Promise<MessageId | null>;
-  declarations?(options: CallOptions): Promise<ReadonlyMap<string, { nonce: number; isWithdrawn: boolean }> | null>;
+  declarations?(
+    options: CallOptions,
+  ): Promise<ReadonlyMap<string, { nonce: number; isWithdrawn: boolean | undefined }> | null>;
   /** Returns why the kind can't decode this node's chain; null if it can. */
   whyForeign?(options: CallOptions): Promise<string | null>;
 }

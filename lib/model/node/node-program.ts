@@ -231,9 +231,9 @@ export interface NodeProgram {
   /**
    * Returns the means to talk to nodes that were running before this run.
    * @param isForeign true if nomos-run didn't start them, so they may have another version
-   * @param giveUp ends the run with an error, because a node answers in a form that its kind doesn't know
+   
    */
-  attach(isForeign: boolean, giveUp?: (error: CodedError) => void): NodeAccess;
+  attach(isForeign: boolean, context?: Pick<BindContext, "giveUp" | "events">): NodeAccess;
 }
 
 /** The nodes of a plan whose program was found. */

@@ -159,7 +159,8 @@ export function readerOf(caller: Caller, client: NodeClient, known: Prices | nul
       // The model doesn't know how the providers of any later service get into the list.
       const ofBlend = Object.entries(listed ?? {}).filter(([, { service_type }]) => service_type === "BN");
       const standing = ofBlend.map(
-        ([id, { nonce, withdraw_at }]) => [id, { nonce, isWithdrawn: withdraw_at !== null }] as const,
+        ([id, { nonce, withdraw_at }]) =>
+          [id, { nonce, isWithdrawn: withdraw_at === undefined ? undefined : withdraw_at !== null }] as const,
       );
       return listed && new Map(standing);
     },

@@ -5,7 +5,7 @@ import type { Plan } from "../../model/plan.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import type { Variables } from "../real/ask-program.ts";
 import { createLogosClient } from "./api/client.ts";
-import { givingUp } from "./api/request-forms.ts";
+import { watchForms } from "./api/request-forms.ts";
 import { chainOfBuild } from "./chain.ts";
 import type { NodeDialect } from "./dialect.ts";
 import { logosTasks, prepareLogos } from "./files/prepare.ts";
@@ -114,13 +114,16 @@ export function createLogosKind(env: Variables, path?: string, tools?: CopyTools
         dialects.set(buildOf(request.plan), prepared.dialect);
         return prepared;
       },
-      attach: (_isForeign, giveUp = () => undefined) => ({
-        connect: ({ name }, transport) =>
-          createLogosClient(
-            name,
-            givingUp(transport, name, () => ATTACHED, giveUp),
-          ),
-      }),
+      attach(_isForeign, context = {}) {
+        const watch = watchForms(context);
+        return {
+          connect: ({ name }, transport) =>
+            createLogosClient(
+              name,
+              watch(transport, name, () => ATTACHED),
+            ),
+        };
+      },
     },
   };
 }

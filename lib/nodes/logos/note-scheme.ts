@@ -43,6 +43,8 @@ export interface NoteKeeper {
   connect(caller: Caller): void;
   /** Records that a node has lost its stored state. */
   forget(node: string): void;
+  /** Reads from a patch of a node's configuration which keys the node pays its mined rewards to by itself. */
+  notePatch(node: string, patch: Json): void;
   /** Returns the notes that the run has made, for a snapshot. */
   save(): readonly PrivateNote[];
   /** Returns the note that an input of a transfer stands for. */

@@ -12,7 +12,7 @@ const declarationSchema = v.object({
   locators: v.array(v.string()),
   created: u64Schema,
   active: u64Schema,
-  withdraw_at: v.nullish(u64Schema, null),
+  withdraw_at: v.nullish(u64Schema),
   nonce: u64Schema,
 });
 /** Release 0.2.0 lists declarations without their ids. */
@@ -59,7 +59,7 @@ export function definitionCalls(
           locators: one.locators,
           createdEpoch: one.created,
           activeEpoch: one.active,
-          withdrawnEpoch: one.withdraw_at,
+          withdrawnEpoch: one.withdraw_at ?? null,
           nonce: one.nonce,
         }),
       );

@@ -51,7 +51,7 @@ export function startAfter(
   if (epochs < 1 || !program.snapshots?.infersStake || plan.chain?.settings?.learningRate === 0) return saved;
   const gap = `the snapshot's chain has had no block for ${counted(epochs, "epoch")}`;
   if (keepsChainStart) {
-    const advice = "save it with a deployment patch that sets learning_rate to 0";
+    const advice = "save it with chainWith({ settings: { learningRate: 0 } })";
     return {
       ...saved,
       warning: `${gap}, and these nodes can't skip that, so they may finalise different chains; ${advice}`,

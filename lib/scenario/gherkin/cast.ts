@@ -1,3 +1,4 @@
+import type { BuildPart } from "../../model/node/build-parts.ts";
 import type { EpochPhases } from "../../model/node/chain-definition.ts";
 import { atSite } from "../../plan/call-site.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
@@ -8,7 +9,7 @@ import type { Sentence } from "./parse.ts";
 import { type Given, wrongSentence } from "./sentence.ts";
 
 /** A node kind, backend or part of a build that a Gherkin scenario requires. */
-export type Need = "logos" | "local" | "compose" | "k8s" | "eras" | "open-notes";
+export type Need = "logos" | "local" | "compose" | "k8s" | BuildPart;
 
 /** The wallets that each `logos` node has, by the suffixes of their names in feature files. */
 export const NODE_WALLETS = { FUNDING: "wallet", VOUCHER_MASTER: "stakeWallet", BLEND_ZK: "blendWallet" } as const;

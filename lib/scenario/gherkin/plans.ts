@@ -1,4 +1,5 @@
 import { CodedError, errorText } from "../../core/errors.ts";
+import { isBuildPart } from "../../model/node/build-parts.ts";
 import { atSite } from "../../plan/call-site.ts";
 import { NO_MARKS } from "../../plan/marks.ts";
 import type { Problem } from "../../plan/problem.ts";
@@ -135,7 +136,7 @@ function planOf(
     // Add no requirements to an invalid scenario, so that it is reported on every kind of node instead of being
     // skipped.
     for (const need of problems.length === 0 ? cast.needs : []) {
-      if (need === "eras" || need === "open-notes") builder.needs(need);
+      if (isBuildPart(need)) builder.needs(need);
       else builder.needs(need === "logos" ? { nodeKind: need } : { backend: need });
     }
     if (acts) builder.steps((steps) => perform(new Stage(steps, cast), actions));

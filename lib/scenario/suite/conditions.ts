@@ -91,6 +91,7 @@ function lackOf(need: TestNeed, { nodeKind, deployer }: Choice, lacks: readonly 
   if (isBuildPart(need) && lacks.includes(need)) return [{ wanted: BUILD_PARTS[need], found: "this build has none" }];
   if (need === "eras") return ofNodes("eras", settings.includes("eras"));
   if (need === "open-notes") return [];
+  if (need === "private-notes") return ofNodes("private notes", settings.includes("eras"));
   if (need === "programs") return ofBackend("programs", !deployer.attaches && !deployer.nodeKinds);
   const has = supportOf(need satisfies Capability, deployer, nodeKind);
   return has.backend ? ofNodes(need, has.nodeKind) : ofBackend(need, false);

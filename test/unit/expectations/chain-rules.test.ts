@@ -266,6 +266,16 @@ test("a node's total stake estimate must follow from the occupied slots, and sta
   assert.deepEqual(estimated(first, { ...second, before: 1_000 }), ["estimate-not-used"]);
 });
 
+test("a node's total stake estimate may follow from the exact learning rate, or from its first three decimals", () => {
+  const judgeAfter = (after: number) => {
+    const run = grown(begun({ epochs: { ...epochs, learningRate: 1 / 3 } }), [3, 9, 11]);
+    run.at(23_000, "block.used", { block: "b1", gas: 0, bytes: 0, uncleSlots: [2] });
+    const estimates = [{ slot: 11, fromEpoch: 0, toEpoch: 1, before: 6_000_000, after }];
+    return kinds(run.at(23_000, "chain.logged", { node, loads: [], estimates }));
+  };
+  assert.deepEqual([5_000_000, 5_001_000, 5_000_500].map(judgeAfter), [[], [], ["estimate-off-rule"]]);
+});
+
 test("a logos node's log lines reveal the state that it loaded and its stake estimates", () => {
   const read = (line: string) => logosProtocol.readLine?.(`2026-01-01T00:00:00Z \u001b[32m INFO\u001b[0m ${line}`);
   assert.deepEqual(read("chain::service: 2 blocks replayed. Chain recovery finished tip_height=24 lib_height=9"), {

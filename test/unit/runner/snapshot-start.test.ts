@@ -62,7 +62,7 @@ test("resuming an old snapshot warns and keeps the chain's start time if asked t
 test("resuming a snapshot keeps the chain's start time if the nodes would otherwise reject their saved state", () => {
   const { chainStartMs, firstStartMs, warning = "" } = startOf("logos", 5, { keepsChainStart: true });
   assert.deepEqual([chainStartMs, firstStartMs], [START_MS, undefined]);
-  assert.match(warning, /sets learning_rate to 0/);
+  assert.match(warning, /learningRate: 0/);
 });
 
 test("resuming a snapshot keeps the chain's start time without a warning if the stake estimate never changes", () => {

@@ -2,6 +2,7 @@
 
 import { CodedError } from "../../../core/errors.ts";
 import type { NodeResponse, Transport } from "../../../model/node/node-client.ts";
+import type { BindContext } from "../../../model/node/node-program.ts";
 import { overlaid } from "../files/overlaid.ts";
 
 /** Returns true if the node has no such route. An existing route that finds nothing says so in its response body. */
@@ -32,6 +33,7 @@ const PAYING = new Set([
   "POST /wallet/transactions/transfer-funds",
   "POST /wallet/fund",
   "POST /wallet/sign/zk",
+  "POST /wallet/notes/import",
   "POST /mempool/add/tx",
 ]);
 /**
@@ -56,27 +58,28 @@ interface Speaker {
 }
 
 /**
- * Returns a transport that ends the run on an answer in an unknown format, or on a refusal that would mislead a check.
+ * Returns a function that wraps the transports of one run. Such a transport ends the run on an answer in an unknown
+ * format, or on a refusal that would mislead a check. It records the first unknown value of each route.
  */
-export function givingUp(
-  transport: Transport,
-  node: string,
-  speaker: () => Speaker,
-  giveUp: (error: CodedError) => void,
-  onUnknownValue: NonNullable<Transport["onUnknownValue"]> = () => undefined,
-): Transport {
-  const onUnknownForm = (route: string, difference: string) => {
-    const message = `${speaker().label} answers ${route} in an unknown form: ${difference} (asked of ${node})`;
-    const hint = "This says nothing about the node. nomos-run doctor --node-bin FILE shows all that differs.";
-    giveUp(new CodedError("NR-NODE-FORM", message, { hint }));
+export function watchForms({ giveUp, events }: Pick<BindContext, "giveUp" | "events">) {
+  const unreadRoutes = new Set<string>();
+  return (transport: Transport, node: string, speaker: () => Speaker): Transport => {
+    const onUnknownForm = (route: string, difference: string) => {
+      const message = `${speaker().label} answers ${route} in an unknown form: ${difference} (asked of ${node})`;
+      const hint = "This says nothing about the node. nomos-run doctor --node-bin FILE shows all that differs.";
+      giveUp?.(new CodedError("NR-NODE-FORM", message, { hint }));
+    };
+    return overlaid(transport, {
+      onUnknownForm,
+      onUnknownValue(route, difference) {
+        if (!unreadRoutes.has(route)) events?.emit("answer.unread", { node, route, difference });
+        unreadRoutes.add(route);
+      },
+      onRefusal(route, response) {
+        const misleads = PAYING.has(route) || (READING.has(route) && speaker().explains404);
+        const difference = misleads && refusedForm(response);
+        if (difference) onUnknownForm(route, difference);
+      },
+    });
   };
-  return overlaid(transport, {
-    onUnknownForm,
-    onUnknownValue,
-    onRefusal(route, response) {
-      const misleads = PAYING.has(route) || (READING.has(route) && speaker().explains404);
-      const difference = misleads && refusedForm(response);
-      if (difference) onUnknownForm(route, difference);
-    },
-  });
 }

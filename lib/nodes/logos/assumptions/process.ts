@@ -90,8 +90,10 @@ export const OF_PROCESS: readonly Assumption[] = [
     }
     if (exit && exit.code !== 0 && exit.code !== 1) throw differs(`it exits with code ${exit.code}, not 0 or 1`);
     const { panics } = finalPanics(await follower.log());
-    const isKnown = ({ message }: Panic) =>
-      LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, { kind: "panic-at-stop", text: "", fields: { message } }));
+    const isKnown = ({ message, location = "" }: Panic) =>
+      LOGOS_KNOWN_FAULTS.some((fault) =>
+        recognises(fault, { kind: "panic-at-stop", text: "", fields: { message, location } }),
+      );
     const panic = panics.find((one) => !isKnown(one));
     if (panic) throw differs(`it panics while it stops: ${panic.message}`);
   }),

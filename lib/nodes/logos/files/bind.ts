@@ -17,7 +17,7 @@ import { timeServerFor } from "../../real/time.ts";
 import { type Tracing, tracingOfNode } from "../../real/tracing.ts";
 import { createLogosClient } from "../api/client.ts";
 import { correctedIds, feeMismatch, ledgerMismatch, providersMismatch, timeMismatch } from "../api/read-back.ts";
-import { givingUp } from "../api/request-forms.ts";
+import { watchForms } from "../api/request-forms.ts";
 import { type Build, labelOf } from "../builds.ts";
 import { logosLedger } from "../chain-ledger.ts";
 import { isAbleTo, isWhole } from "../dialect.ts";
@@ -69,7 +69,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   };
   /** The build with which each node was last started. */
   const running = new Map<string, Build>();
-  const unreadRoutes = new Set<string>();
+  const watch = watchForms(context);
   const declarationIds = new Map<string, string>();
   const timed = startMs === undefined ? binding : { ...binding, chainStartMs: startMs };
   const chainLedgerOf = () =>
@@ -154,8 +154,9 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const { dialect: before } = running.get(name) ?? build;
       if (before.stateVersion !== build.dialect.stateVersion) context.events?.emit("node.wiped", { node: name });
       running.set(name, build);
-      const patches = JSON.stringify([configPatch, program?.configPatch, patch]);
-      if (patches.includes('"kms"')) leadersOf().notePatch(name, patches);
+      const patches = [configPatch, program?.configPatch, patch].reduce<Json>(merge, {});
+      if (JSON.stringify(patches).includes('"kms"')) leadersOf().notePatch(name, JSON.stringify(patches));
+      keeper?.notePatch(name, patches);
       const bound = boundNode(binding, name);
       const pushed = tracingOfNode(tracing, name, binding.runId, receiver);
       const server = bound.timeServer ?? timeServer;
@@ -209,18 +210,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       const wiped = (keeper && context.wipesOf?.(name)) ?? 0;
       if (wiped > (wipes.get(name) ?? 0)) keeper?.forget(name);
       wipes.set(name, wiped);
-      const unread = (route: string, difference: string) => {
-        if (!unreadRoutes.has(route)) context.events?.emit("answer.unread", { node: name, route, difference });
-        unreadRoutes.add(route);
-      };
       const counted = watchingWallet(transport, () => context.events?.emit("wallet.behind", { node: name }));
-      const watched = givingUp(
-        withFundings(name, counted, tell),
-        name,
-        speaker,
-        (error) => context.giveUp?.(error),
-        unread,
-      );
+      const watched = watch(withFundings(name, counted, tell), name, speaker);
       return createLogosClient(name, keptBy(keeper, name, watched), idOf(name));
     },
 

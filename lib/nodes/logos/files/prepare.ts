@@ -109,7 +109,7 @@ export async function prepareLogos(
     dialect: first.dialect,
     lacks: [
       ...(builds.some(({ dialect }) => isAbleTo(dialect, "eras")) ? [] : (["eras"] as const)),
-      ...(first.dialect.notes.keep ? (["open-notes"] as const) : []),
+      first.dialect.notes.keep ? "open-notes" : "private-notes",
     ],
 
     validationErrors: distinct([

@@ -146,7 +146,7 @@ export const FORGES: PeerRules["forges"] = {
   })),
   // The pattern must match every log line that blames an uncle's proof. Otherwise the test would conclude that the node
   // had skipped this rule.
-  "uncle-with-false-proof": hidden(/reason: InvalidProof|: invalid uncle header/, (material) => ({
+  "uncle-with-false-proof": hidden(/reason: InvalidProof/, (material) => ({
     ...childOf(material.block),
     uncles: [nearUncle(material)],
   })),

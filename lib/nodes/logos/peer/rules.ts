@@ -33,18 +33,19 @@ export const logosPeer: PeerRules = {
   },
   proofReason: /Ledger\(InvalidProof\)|InvalidLeaderProof|reason: InvalidProof/,
   provoked:
-    /^(?:Failed to process block|Error processing (?:reconstructed|orphan downloader) block|Proposal header failed the checks|Failed to reconstruct block from proposal: NoMatching|LeaderProof verification failed|Error while (?:fetching blocks|starting download|processing incoming request)|Failed to enqueue block for orphan processing)/,
+    /^(?:Failed to process block|Error processing (?:(?:reconstructed|orphan downloader) block|block from proposal)|Proposal header failed the checks|Failed to reconstruct block from proposal: NoMatching|LeaderProof verification failed|Error while (?:fetching blocks|starting download|processing incoming request)|Failed to enqueue block for orphan processing)/,
 };
 
 /** Returns the rules for one build. */
 export function peerFor({ downloads, notes, checksHeaderFirst }: NodeDialect): PeerRules {
-  const wrongRoot = FORGES["wrong-body-root"];
-  // Our false proof would hide the wrong root. The case `changed-body` tests the same rule with a true header.
-  const forges = {
-    ...FORGES,
-    ...(checksHeaderFirst && wrongRoot && { "wrong-body-root": { ...wrongRoot, only: "gossip" as const } }),
-  };
-  const { "false-signature": _, "uncle-with-false-signature": _uncle, ...unsigned } = forges;
+  const { "uncle-with-false-signature": _signature, "uncle-with-false-proof": _proof, ...reachable } = FORGES;
+  const wrongRoot = must(FORGES["wrong-body-root"], "the forged root");
+  // Such a node stops at the block's own false proof, which hides a wrong root and a false uncle. The case
+  // `changed-body` tests the root with a true header.
+  const forges: PeerRules["forges"] = checksHeaderFirst
+    ? { ...reachable, "wrong-body-root": { ...wrongRoot, only: "gossip" } }
+    : FORGES;
+  const { "false-signature": _, ...unsigned } = forges;
   return {
     ...logosPeer,
     contactOf: (node) => ({ ...logosPeer.contactOf(node), protocol: "libp2p", encoding: downloads }),

@@ -45,7 +45,7 @@ export const ERA_PHRASES: readonly Phrase[] = onLogos(
     }),
   ),
   planning("the source and target eras have the same ruleset and distinct fork digests", (cast) =>
-    ofEachNode(cast, async (stage, node) => {
+    ofEachNode(withDigests(cast), async (stage, node) => {
       const { expect } = stage.steps;
       const [source, last] = Object.values((await deploymentOf(stage, node)).eras).slice(-2);
       expect(last, "the rules of the target era").toEqual(source);
@@ -72,7 +72,7 @@ export const ERA_PHRASES: readonly Phrase[] = onLogos(
     ofEras(cast, (stage, { epoch }) => stage.steps.expect(stage.all()).toReachEpoch(epoch, within(seconds))),
   ),
   planning("all nodes report the target-era fork digest within {int} seconds", (cast, seconds) =>
-    ofEachNode(cast, async (stage, node) => {
+    ofEachNode(withDigests(cast), async (stage, node) => {
       const wanted = must((await digestsOf(stage, node)).at(-1), "the last digest");
       const reported = async () => (await node.get<{ fork_digest: string }>("/chain/fork")).fork_digest;
       await stage.steps.expect(reported, "its digest").toBe(wanted, within(seconds));
@@ -161,6 +161,12 @@ function ofEachNode(cast: Cast, check: (stage: Stage, node: StepNode, eras: Eras
       stage.all().map((node) => stage.steps.step(`check ${stage.nameOf(node)}`, () => check(stage, node, eras))),
     ),
   );
+}
+
+/** The run can compute fork digests only for the generation with private notes. */
+function withDigests(cast: Cast): Cast {
+  cast.needs.add("private-notes");
+  return cast;
 }
 
 async function digestsOf(stage: Stage, node: StepNode): Promise<readonly string[]> {

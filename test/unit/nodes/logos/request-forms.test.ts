@@ -6,7 +6,7 @@ import type { RunningNode } from "../../../../lib/model/backend/cluster.ts";
 import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
 import type { NodeClient, Transport } from "../../../../lib/model/node/node-client.ts";
 import { createLogosClient } from "../../../../lib/nodes/logos/api/client.ts";
-import { givingUp } from "../../../../lib/nodes/logos/api/request-forms.ts";
+import { watchForms } from "../../../../lib/nodes/logos/api/request-forms.ts";
 import { logosOperations } from "../../../../lib/nodes/logos/transactions/acts.ts";
 import { OPEN_NOTES } from "../../../../lib/nodes/logos/transactions/open-notes.ts";
 import { replay } from "../../../support/doctor.ts";
@@ -20,12 +20,8 @@ async function givenUp(status: number, text: string, ask: (client: NodeClient) =
     close: async () => undefined,
   };
   let message: string | undefined;
-  const watched = givingUp(
-    node,
-    "validator-0",
-    () => ({ label: "node 0.4.7", explains404 }),
-    (error) => (message = error.message),
-  );
+  const watch = watchForms({ giveUp: (error) => (message = error.message) });
+  const watched = watch(node, "validator-0", () => ({ label: "node 0.4.7", explains404 }));
   await Promise.allSettled([ask(createLogosClient("validator-0", watched))]);
   return message?.replace(/^node 0\.4\.7 answers (.*) in an unknown form(.*) \(asked of validator-0\)$/, "$1$2");
 }

@@ -8,7 +8,7 @@ import type { LedgerEvent } from "../../../../model/node/node-services.ts";
 import { providerSchema } from "../../api/decode.ts";
 import { idOfDeclaration, knownIdsOf } from "../../declarations.ts";
 import { CONFIGURE, costOf, encodeMessage, messageId } from "./encoding.ts";
-import type { Notebook } from "./notebook.ts";
+import type { Miner, Notebook } from "./notebook.ts";
 
 const ids = v.array(hex32Schema);
 
@@ -128,6 +128,32 @@ export function decodeOp({ opcode, payload }: RawOp, reading: Reading): { operat
 }
 
 /**
+ * Decodes a transfer with which a miner pays out the rewards that the same transaction claims. Only the miner has the
+ * keys of these notes, so their order tells which of them a transfer spends. Null for any other operation.
+ * @param rewards those that no earlier transfer has spent. The call removes the ones that this transfer spends.
+ */
+export function decodePayout({ opcode, payload }: RawOp, rewards: NewNote[], { node, payee }: Miner, book: Notebook) {
+  if (opcode !== 0 || !v.is(transferSchema, payload) || payload.outputs.length !== 1) return null;
+  const spent = rewards.splice(0, payload.inputs.length);
+  const outputs = payload.outputs.map((id) =>
+    book.infer({ id, owner: payee, value: restOf(spent, [], payload) }, node),
+  );
+  const transfer: Operation = { type: "transfer", inputs: spent.map(({ id }) => id), outputs };
+  return { operations: [transfer], excess: payload.excess_value };
+}
+
+/** Returns the value of a transfer's last unknown output. If nothing is left, the model finds that it creates value. */
+function restOf(
+  spent: readonly NewNote[],
+  known: readonly NewNote[],
+  { excess_value }: { excess_value: number },
+): bigint {
+  const sum = (notes: readonly NewNote[]) => notes.reduce((total, { value }) => total + value, 0n);
+  const rest = sum(spent) - sum(known) - BigInt(excess_value);
+  return rest < 0n ? 0n : rest;
+}
+
+/**
  * Returns the notes that a transfer makes; null if they can't be told. A single unknown note is the change that a
  * node's wallet has added, so it has the rest of the value, and the owner of the first input.
  */
@@ -140,8 +166,6 @@ function outputsOf(
   const spent = inputs.flatMap((nullifier) => book.spentBy(nullifier) ?? []);
   const [payer] = spent;
   if (!payer || spent.length < inputs.length || known.length < outputs.length - 1) return null;
-  const sum = (notes: readonly NewNote[]) => notes.reduce((total, { value }) => total + value, 0n);
-  const value = sum(spent) - sum(known) - BigInt(excess_value);
-  // If nothing is left for the change, the model finds that the transfer creates value.
-  return outputs.map((id) => book.get(id) ?? book.infer({ id, owner: payer.owner, value: value < 0n ? 0n : value }));
+  const value = restOf(spent, known, { excess_value });
+  return outputs.map((id) => book.get(id) ?? book.infer({ id, owner: payer.owner, value }));
 }

@@ -74,4 +74,6 @@ function dialectOf(form: Form, spellRate: (rate: number) => Json): Dialect {
 }
 
 export const V0_5_0_RC_1 = dialectOf({ messageDomain: "INSCRIPTION_ID_V1", hasFingerprint: false }, (rate) => rate);
-export const MASTER = dialectOf({ messageDomain: "OPERATION_ID_V1", hasFingerprint: true }, fraction);
+/** Master refuses a learning rate of 0. Its smallest rate changes no estimate noticeably either. */
+const spellAboveZero = (rate: number) => (rate === 0 ? ratio(1, 2 ** 32 - 1) : fraction(rate));
+export const MASTER = dialectOf({ messageDomain: "OPERATION_ID_V1", hasFingerprint: true }, spellAboveZero);

@@ -14,13 +14,14 @@ import type { CallOptions } from "../../../../model/node/node-client.ts";
 import type { LedgerEvent } from "../../../../model/node/node-services.ts";
 import type { Caller } from "../../../client/caller.ts";
 import { get } from "../../../real/client.ts";
+import { LOGOS_ROUTES } from "../../api/routes.ts";
 import { BLOCK_EVENTS } from "../../api/service-client.ts";
 import { nodeKeys } from "../../keys.ts";
 import { Leaders } from "../../leaders.ts";
 import type { KeptNetwork } from "../../note-scheme.ts";
 import { transactionsSchema } from "../../transactions/operations.ts";
 import { entriesOf } from "../../unknown/document.ts";
-import { costIn, decodeOp, revealedIn } from "./decode.ts";
+import { costIn, decodeOp, decodePayout, MINED_CLAIM, openingSchema, revealedIn } from "./decode.ts";
 import { ROOT_WINDOW } from "./encoding.ts";
 import { genesisOf } from "./genesis.ts";
 import { NOBODY, type Notebook } from "./notebook.ts";
@@ -39,6 +40,19 @@ const BLOCK = get(
 );
 const updateSchema = v.object({ note_set: v.literal("ledger"), commitments: v.array(hex32Schema) });
 const rewardSchema = v.object({ commitment: hex32Schema, value: u64Schema });
+
+const revealSchema = v.object({ note: openingSchema });
+/** The events that the run reads, and those that change no note of the ledger. */
+const EVENTS = new Map<string, v.GenericSchema>([
+  [
+    "NoteSetUpdated",
+    v.union([updateSchema, v.object({ note_set: v.pipe(v.string(), v.regex(/^(?:sdp$|channel:)/)) })]),
+  ],
+  ["LeaderRewardPaid", rewardSchema],
+  ["PoWRewardClaimed", revealSchema],
+  ["SdpRewardDistributed", revealSchema],
+  ["SdpDeclarationRemoved", v.unknown()],
+]);
 
 /** The notes after a block. */
 export interface NoteState {
@@ -62,6 +76,7 @@ export class History {
   readonly #leaders: Leaders;
   readonly #rootWindow: number;
   readonly #genesis: Omit<NoteState, "id">;
+  #genesisId: HeaderId | null;
   readonly #states = new Map<HeaderId, NoteState>();
   /** Each node is read by one caller at a time. A node that doesn't answer then holds up no other. */
   readonly #turns = new WeakMap<object, Turns>();
@@ -69,6 +84,7 @@ export class History {
   constructor(network: KeptNetwork, book: Notebook, messageDomain: string) {
     this.#book = book;
     this.#network = network;
+    this.#genesisId = network.genesisId;
     this.#messageDomain = messageDomain;
     const notes = genesisOf(network.deployment, messageDomain).openings.map((opening) => book.open(opening, "all"));
     this.#leaders = new Leaders(network.plan, "nullifier", notes);
@@ -92,6 +108,8 @@ export class History {
   }
 
   async #read(caller: Caller, tip: HeaderId, options: CallOptions): Promise<NoteState | null> {
+    const genesisId = (this.#genesisId ??= await findGenesis(caller, options));
+    if (!this.#states.has(genesisId)) this.#states.set(genesisId, { ...this.#genesis, id: genesisId });
     const missing = [];
     let state = this.#states.get(tip);
     for (let id = tip, walk = new ChainWalk(); !state; state = this.#states.get(id)) {
@@ -100,11 +118,6 @@ export class History {
         caller.find(BLOCK, { id }, options),
         caller.find(BLOCK_EVENTS, { id }, options),
       ]);
-      // No node serves its genesis. If the run doesn't know that block's id, it is the parent that the node lacks.
-      if (id === this.#network.genesisId || (!block && this.#network.genesisId === null)) {
-        this.#states.set(id, { ...this.#genesis, id });
-        continue;
-      }
       if (!block) return null;
       if (!events) throw new CodedError("NR-NODE-STATE", `${caller.node} has block ${id}, but not its events`);
       missing.push({ id, block, events: events.flat() });
@@ -125,10 +138,12 @@ export class History {
       return { height: at?.height ?? null, window: this.#rootWindow };
     };
     const reading = { book, messageDomain: this.#messageDomain, findRoot };
-    const effects = [...revealedIn(events, null, book), ...this.#rewardOf(header, events)];
+    const effects = [...revealedIn(events, null, book), ...this.#rewardOf(header, events), ...unreadIn(events)];
     const txs = transactions.map(({ mantle_tx: { hash, ops } }) => {
       const revealed = revealedIn(events, hash, book);
-      const decoded = ops.map((op) => decodeOp(op, reading));
+      const miner = ops.some(({ opcode }) => opcode === MINED_CLAIM) && book.minerOf(hash);
+      const rewards = revealed.flatMap((one) => (one.type === "mint" ? one.outputs : []));
+      const decoded = ops.map((op) => (miner && decodePayout(op, rewards, miner, book)) || decodeOp(op, reading));
       const fee = { least: BigInt(sumBy(decoded, ({ excess = 0 }) => excess)), isExact: true };
       return {
         id: hash,
@@ -180,6 +195,24 @@ export class History {
       }
     });
   }
+}
+
+/** Finds the id of a genesis that another tool has made. No node serves that block, so it counts down from a tip. */
+async function findGenesis(caller: Caller, options: CallOptions): Promise<HeaderId> {
+  const { tip, height } = await caller.call(LOGOS_ROUTES.info, {}, options);
+  let id = tip;
+  for (let left = height, walk = new ChainWalk(); left > 0; left--) {
+    walk.visit(id);
+    id = (await caller.call(BLOCK, { id }, options)).header.parent_block;
+  }
+  return id;
+}
+
+/** An event that the run can't read may have made notes or changed their root, so the model stops judging notes. */
+function unreadIn(events: readonly LedgerEvent[]): Operation[] {
+  return events
+    .filter(({ type, fields }) => !v.is(EVENTS.get(type) ?? v.never(), fields))
+    .map(({ type }) => ({ type: "unknown", name: `the event ${type}`, touches: ["notes"] }));
 }
 
 type Raw = typeof BLOCK extends Route<Record<string, string>, infer Answer> ? Answer : never;

@@ -1,4 +1,5 @@
 /** The clients of nodes with private notes. They show the same wallets and ledger as those of open notes do. */
+
 import * as v from "valibot";
 import { CodedError } from "../../../../core/errors.ts";
 import { sumBy } from "../../../../core/statistics/sum.ts";
@@ -20,6 +21,7 @@ import type { KeptNetwork, NoteKeeper } from "../../note-scheme.ts";
 import { reserved } from "../../transactions/acts.ts";
 import { atLatestBlock } from "../../transactions/late-wallet.ts";
 import { transactionsSchema } from "../../transactions/operations.ts";
+import { valueAt } from "../../unknown/document.ts";
 import { costIn, MINED_CLAIM, messagesIn } from "./decode.ts";
 import { costOf, encodeMessage, messageId, type Shape } from "./encoding.ts";
 import { History, type NoteState } from "./history.ts";
@@ -40,6 +42,8 @@ const LISTED = get(
   "/wallet/{pk}/balance",
   v.object({ tip: hex32Schema, balance: u64Schema, notes: v.record(hex32Schema, u64Schema) }),
 );
+
+const targetsSchema = v.array(v.object({ public_key: hex32Schema }));
 
 const sumOf = (notes: readonly { readonly value: number | bigint }[]) => sumBy(notes, ({ value }) => Number(value));
 const messagesOf = (message: TxDraft["message"]): Message[] =>
@@ -120,14 +124,13 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
       const choose = (notes: readonly KeptNote[]) => {
         for (let count = 1; count <= Math.min(MOST_INPUTS, notes.length); count++) {
           const inputs = notes.slice(0, count);
-          const parts = outputs.length <= SPREAD && 2 * sumOf(inputs) > sumOf(all) ? SPREAD : 1;
-          const fee = feeOf({ inputs: count, outputs: outputs.length + parts, messages });
-          const rest = sumOf(inputs) - sumOf(outputs) - fee;
-          const part = rest > 100 * fee ? Math.floor(rest / parts) : rest;
-          const values =
-            part === rest
-              ? [rest]
-              : Array.from({ length: parts }, (_, i) => (i === 0 ? rest - part * (parts - 1) : part));
+          const feeWith = (parts: number) => feeOf({ inputs: count, outputs: outputs.length + parts, messages });
+          const left = sumOf(inputs) - sumOf(outputs);
+          const isSplit = outputs.length <= SPREAD && 2 * sumOf(inputs) > sumOf(all) && left > 100 * feeWith(SPREAD);
+          const parts = isSplit ? SPREAD : 1;
+          const fee = feeWith(parts);
+          const [rest, part] = [left - fee, Math.floor((left - fee) / parts)];
+          const values = Array.from({ length: parts }, (_, i) => (i === 0 ? rest - part * (parts - 1) : part));
           if (rest > 0) return { tip, inputs, fee, change: values.map((value) => ({ value, pk: owners[0] })) };
         }
         return undefined;
@@ -188,11 +191,15 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
       messagesOf(message),
       [from, ...alsoFrom] as const,
     ];
-    const feeOf = (shape: Shape) => Math.ceil(least(shape) * (1 + reservePercent / 100));
+    const feeOf = (shape: Shape) => least(shape) + Math.ceil((least(shape) * reservePercent) / 100);
     const chosen = await plan(caller, payers, outputs, messages, feeOf, signal, (note) => isKnownTo(caller.node, note));
     if (!chosen) return { refusal: "the wallet doesn't have enough funds", isEarly: true };
     const opened = book.make([...outputs, ...chosen.change]);
-    const proved = await prover.fund(caller, { tip: null, messages, payers, outputs: opened, fee: chosen.fee }, signal);
+    const proved = await prover.fund(
+      caller,
+      { tip: null, messages, payers, outputs: opened, fee: chosen.fee, reservePercent },
+      signal,
+    );
     if ("refusal" in proved) return { refusal: proved.refusal, isEarly: true };
     const inputs = proved.payload.inputs.flatMap((nullifier) => book.spentBy(nullifier) ?? []).map(ownedNote);
     const tx = await prover.seal(messages, proved, opened);
@@ -212,6 +219,11 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
     connect: (caller) => prover.connect(caller),
     forget: (node) => book.forget(node),
     save: () => book.save(),
+    notePatch(node, patch) {
+      const targets = valueAt(valueAt(patch, "auto_claim") ?? null, "targets");
+      for (const { public_key: payee } of v.is(targetsSchema, targets) ? targets : [])
+        book.autoClaims.set(payee, { node, payee });
+    },
     noteOf: (nullifier) => book.spentBy(nullifier)?.id ?? nullifier,
 
     client: (caller, { market, outline }) => ({
@@ -323,6 +335,11 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
           one.opcode === MINED_CLAIM ? { ...one, type: "work-claim" } : one,
         ) ?? null,
       fund: (order) => fund(caller, order, signal),
+      async claimMined(payee) {
+        const reply = await open.claimMined(payee);
+        if ("value" in reply) book.claims.set(reply.value, { node: caller.node, payee });
+        return reply;
+      },
       claimReward: async () => ({
         refusal: "it gets the reward with each of its blocks, and claims none",
         isEarly: false,

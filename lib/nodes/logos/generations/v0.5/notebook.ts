@@ -6,7 +6,7 @@
 import { getOrMake } from "../../../../core/get-or-make.ts";
 import { deriveBytes } from "../../../../core/random.ts";
 import { fromLittleEndian } from "../../../../model/chain/scalars.ts";
-import type { Hex32, NoteId, NotePublicKey } from "../../../../model/chain/types.ts";
+import type { Hex32, NoteId, NotePublicKey, TxHash } from "../../../../model/chain/types.ts";
 import type { NewNote } from "../../../../model/node/chain-ledger.ts";
 import type { Output } from "../../../../model/node/ledger.ts";
 import type { PrivateNote } from "../../../../model/snapshot.ts";
@@ -32,7 +32,17 @@ export interface KeptNote extends NewNote {
   readonly knownTo: Set<string> | "all";
 }
 
+/** A node that claims mined rewards, and the key that it pays them to. */
+export interface Miner {
+  readonly node: string;
+  readonly payee: NotePublicKey;
+}
+
 export class Notebook {
+  /** The claims that the run has asked for, by their transactions. */
+  readonly claims = new Map<TxHash, Miner>();
+  /** The nodes that claim by themselves, by the keys that they pay. */
+  readonly autoClaims = new Map<NotePublicKey, Miner>();
   readonly #secrets = new Map<NotePublicKey, Hex32>();
   readonly #nullifierKeys = new Map<NotePublicKey, bigint>();
   /** The only node that holds a key. Every node holds the keys of the wallets. */
@@ -95,8 +105,7 @@ export class Notebook {
   }
 
   /** Records a note whose nonce only the node that made it knows. */
-  infer(note: NewNote): KeptNote {
-    const maker = this.#holders.get(note.owner);
+  infer(note: NewNote, maker = this.#holders.get(note.owner)): KeptNote {
     const knownTo = new Set(maker === undefined || this.#forgetful.has(maker) ? [] : [maker]);
     const kept = this.#notes.get(note.id) ?? this.#add({ ...note, knownTo });
     // Any node's key may spend a reward whose leader is unknown.
@@ -104,6 +113,11 @@ export class Notebook {
       this.#spenders.set(this.#nullifierOf(note.id, key) ?? note.id, { ...kept, owner: key });
     }
     return kept;
+  }
+
+  /** Returns who made a claim of mined rewards. Undefined if several nodes may have made it, or none that the run knows. */
+  minerOf(claim: TxHash): Miner | undefined {
+    return this.claims.get(claim) ?? (this.autoClaims.size === 1 ? [...this.autoClaims.values()][0] : undefined);
   }
 
   forget(node: string): void {

@@ -5,18 +5,16 @@
 
 import * as v from "valibot";
 import { bytesToHex, concatBytes, hexToBytes } from "../../../../core/bytes.ts";
+import type { ErrorCode } from "../../../../core/error-codes.ts";
 import { CodedError, must } from "../../../../core/errors.ts";
-import { deriveBytes } from "../../../../core/random.ts";
 import { sumBy } from "../../../../core/statistics/sum.ts";
 import { pause, waitFor } from "../../../../core/wait.ts";
 import { hex32Schema } from "../../../../model/chain/json.ts";
-import { fromLittleEndian } from "../../../../model/chain/scalars.ts";
 import { type HeaderId, type NotePublicKey, ZERO_ID } from "../../../../model/chain/types.ts";
-import type { Output, OwnedNote } from "../../../../model/node/ledger.ts";
+import type { OwnedNote } from "../../../../model/node/ledger.ts";
 import type { Act, BuiltTx } from "../../../../model/operations.ts";
 import type { Caller } from "../../../client/caller.ts";
 import { post } from "../../../real/client.ts";
-import { FIELD } from "../../../real/poseidon2.ts";
 import { forkOf } from "../../api/probes.ts";
 import { LOGOS_ROUTES } from "../../api/routes.ts";
 import { NO_PROOF } from "../../api/samples.ts";
@@ -24,10 +22,11 @@ import { ECONOMY } from "../../economy.ts";
 import { nodeKeys } from "../../keys.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "../../ledger.ts";
 import type { KeptNetwork } from "../../note-scheme.ts";
+import { PHASE } from "../../services.ts";
 import { encodeProof } from "../../transactions/binary.ts";
 import { idOfTransaction } from "../../transactions/transaction.ts";
 import { transferSchema } from "./decode.ts";
-import { channelOpening, encodeMessage, encodeTransfer, openingOf, type TransferPayload } from "./encoding.ts";
+import { channelOpening, encodeMessage, encodeTransfer, type TransferPayload } from "./encoding.ts";
 import type { History, NoteState } from "./history.ts";
 import { isKnownTo, type KeptNote, type Notebook } from "./notebook.ts";
 
@@ -72,6 +71,8 @@ export interface Order {
   readonly payers: readonly NotePublicKey[];
   readonly outputs: readonly KeptNote[];
   readonly fee: number;
+  /** If set, the wallet adds this reserve to the least fee by its own arithmetic, and may go above `fee`. */
+  readonly reservePercent?: number;
 }
 
 export function spendStateOf(tip: NoteState): NoteState {
@@ -215,7 +216,9 @@ export class Prover {
           `${prover.node} has private notes, and proves no transaction whose fee is too low`,
         );
       } catch (thrown) {
-        if (signal?.aborted || !(thrown instanceof CodedError)) throw thrown;
+        // Another node's proof must not hide that a wallet which knows the notes refuses to prove them.
+        const isRefusal = thrown instanceof CodedError && !SILENT.includes(thrown.code) && (await isFollowing(prover));
+        if (signal?.aborted || !(thrown instanceof CodedError) || (isRefusal && prover === caller)) throw thrown;
         failure ??= thrown;
       }
     }
@@ -226,8 +229,8 @@ export class Prover {
     prover: Caller,
     order: Order,
     signal: AbortSignal | undefined,
-  ): Promise<Proved | { readonly refusal: string; readonly status: number }> {
-    const { tip, messages, inputs, payers, outputs, fee } = order;
+  ): Promise<Proved | { readonly refusal: string }> {
+    const { tip, messages, inputs, payers, outputs, fee, reservePercent } = order;
     const request = {
       tip,
       tx_builder: {
@@ -240,11 +243,11 @@ export class Prover {
       },
       change_public_key: payers[0],
       funding_public_keys: payers,
-      max_tx_fee: fee,
-      priority_fee_percent: ANY_RESERVE,
+      max_tx_fee: reservePercent === undefined ? fee : 2 * fee,
+      priority_fee_percent: reservePercent ?? ANY_RESERVE,
     };
     const answer = await prover.tryCall(FUND, request, { timeoutMs: WALLET_TIMEOUT_MS, ...(signal && { signal }) });
-    if ("refused" in answer) return { refusal: reasonOf(answer.refused), status: answer.refused.status };
+    if ("refused" in answer) return { refusal: reasonOf(answer.refused) };
     const { funded_tx, transfer_proof: proof } = answer.value;
     const payload = funded_tx.ops.at(-1)?.payload;
     if (!v.is(transferSchema, payload)) throw prover.malformed(FUND, "no transfer");
@@ -313,7 +316,9 @@ export class Prover {
         // Ignore a node that is down. It then need not list the note.
         const answer = await caller.tryCall(IMPORT, { note: opening, note_set: "ledger" }).catch(() => null);
         if (answer) this.#late.delete(node);
-        if (answer && "value" in answer && !over.signal.aborted) knownTo.add(node);
+        // A node that follows the chain must take the note, so the check of the ledger expects it even after a refusal.
+        const mustKnow = answer && ("value" in answer || (answer.refused.status >= 500 && (await isFollowing(caller))));
+        if (mustKnow && !over.signal.aborted) knownTo.add(node);
       }
       waiting.delete(node);
     };
@@ -326,6 +331,13 @@ export class Prover {
     over.abort();
     for (const node of waiting) this.#late.add(node);
   }
+}
+
+const SILENT: readonly ErrorCode[] = ["NR-NODE-UNREACHABLE", "NR-NODE-TIMEOUT"];
+
+/** Returns false if a node is starting, stopping or silent. */
+async function isFollowing(caller: Caller): Promise<boolean> {
+  return (await caller.call(PHASE, {}).catch(() => null))?.phase === "Following";
 }
 
 export const ownedNote = ({ id, owner, value }: KeptNote): OwnedNote => ({ id, pk: owner, value: Number(value) });
