@@ -4,6 +4,7 @@ import { largest } from "../core/statistics/extremes.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { costlyProof } from "../model/evidence/folds/proving.ts";
 import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
+import { blendDelaySlots } from "../model/node/chain-definition.ts";
 import { panicsOf } from "../model/node/node-stop.ts";
 import type { Violation } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
@@ -53,8 +54,10 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     const slowestMs = largest(stops.map(({ ms }) => ms));
     // A slow proof can delay some stops, but it can't explain a build that had to be killed at every stop.
     const neverStops = stops.length > 1 && stops.every(({ outcome }) => outcome === "killed");
-    const mayBeProving = costlyProof(events) !== undefined && !neverStops;
-    const violations = stops.flatMap((stop) => findViolations(stop, stop.seq > judgedAt, withinMs, mayBeProving));
+    // With Blend, nodes make proofs all the time, however quick each is. A panic shows that the node had begun its exit.
+    const mayBeProving = ({ panic }: Stop) =>
+      !neverStops && (costlyProof(events) !== undefined || (panic !== undefined && blendDelaySlots(evidence.plan) > 0));
+    const violations = stops.flatMap((stop) => findViolations(stop, stop.seq > judgedAt, withinMs, mayBeProving(stop)));
     const all = counted(stops.length, violations.length === 0 ? "clean stop" : "stop");
     const when = atEnd === stops.length ? "all" : atEnd || "none";
     return judgeViolations(evidence, {

@@ -114,7 +114,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     // the other neighbours relay the node's transactions, so one gets stuck only after they stop.
     anyOf: [{ slotsBefore: { atMost: 10 } }, { lacksRelay: true }],
     upstream: "libp2p/rust-libp2p#5097",
-    confirmedIn: [...AUGUST_2026, "0.4.4"],
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     id: "unheard-after-restart",
@@ -157,9 +157,9 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "clean-stop",
     kind: "no-stop",
     // With real proofs, any node may be proving a block that it never publishes, so any hang at a stop matches. Dev
-    // proofs are too quick to cause this bug, so a search with them still reports a hang as new.
+    // proofs cause this bug only with Blend, so other trials of a search still report a hang as new.
     where: { mayBeProving: true },
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "f54c0c21f"],
   },
   {
     id: "withdrawal-lost",
@@ -214,7 +214,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "panic-at-stop",
     // The end of the message is the framework's error for a runner that has already ended.
     where: { location: { pattern: "/src/api\\.rs:" }, message: { pattern: ": Dead\\(" } },
-    confirmedIn: ["0.4.4"],
+    confirmedIn: DECEMBER_2026,
   },
   {
     id: "malformed-claim-accepted",

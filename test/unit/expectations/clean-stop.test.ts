@@ -11,6 +11,7 @@ import { CLEAR_CONDITIONS } from "../../../lib/model/conditions.ts";
 import type { EventData } from "../../../lib/model/events/events.ts";
 import { Excuses } from "../../../lib/model/evidence/judgement/excuses.ts";
 import { panicsIn } from "../../../lib/model/logs/log-text.ts";
+import { DEFAULT_BLEND } from "../../../lib/model/node/chain-definition.ts";
 import { recognises } from "../../../lib/model/node/known-fault.ts";
 import type { NodeClient } from "../../../lib/model/node/node-client.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
@@ -92,6 +93,20 @@ test("a node that hangs at shutdown counts as the prover's known bug only if pro
     return violations.some((violation) => LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, violation)));
   };
   assert.deepEqual([isKnown(400), isKnown(10), isKnown(400, KILLED)], [true, false, false]);
+});
+
+test("with Blend, a hang counts as the prover's known bug even with quick proofs, but only after the node began its exit", () => {
+  const isKnown = (stop: Partial<EventData<"node.stopped">>) => {
+    const plan = { ...planOf({ validators: 2, executors: 0 }), chain: { blend: DEFAULT_BLEND } };
+    const recording = new Recording(plan)
+      .boot()
+      .opened(1, 0)
+      .at(59_000, "node.stopped", { ...CLEAN, node: "validator-0" });
+    recording.at(60_000, "node.stopped", { ...CLEAN, ...KILLED, ...stop }).closed(40, 30);
+    const hang = cleanStop.judge(recording.evidence(), optionsOf(cleanStop)).violations?.at(-1) ?? assert.fail();
+    return LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, hang));
+  };
+  assert.deepEqual([isKnown({ panic: { message: "closed" } }), isKnown({})], [true, false]);
 });
 
 /** Stops a fake program that ends with `exit` when it gets the signal `endsOn`. Returns the outcome of the stop. */
