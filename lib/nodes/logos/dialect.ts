@@ -2,7 +2,7 @@
 
 import type { Json } from "../../model/json.ts";
 import type { RenderedFile } from "../../model/node/node-program.ts";
-import type { DownloadEncoding } from "../../model/peer.ts";
+import type { DownloadEncoding, PeerRules } from "../../model/peer.ts";
 import type { KeyPair } from "../real/keys.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import type { GenesisBlock, GenesisOrder } from "./files/genesis.ts";
@@ -31,8 +31,11 @@ export interface KeyRing extends NodeKeys {
 export interface NodeDialect {
   readonly notes: NoteScheme;
   readonly downloads: DownloadEncoding;
-  /** Set if a node verifies the header of a downloaded block, with its proof, before it looks at the body. */
-  readonly checksHeaderFirst?: true;
+  /**
+   * The forged blocks that reach their rule only by one way, or by none. A forged block has a false proof too, and a
+   * node that checks this proof first never looks at the flaw.
+   */
+  readonly forgeWays?: Readonly<Partial<Record<keyof PeerRules["forges"], "gossip" | "download" | null>>>;
   /** Numbers the layout of the database. A node starts with an empty one beside a database of another layout. */
   readonly stateVersion?: number;
   /** False if the node knows only gRPC for OTLP, and so has no setting for the protocol. */

@@ -151,7 +151,7 @@ export const FORGES: PeerRules["forges"] = {
     uncles: [nearUncle(material)],
   })),
   "too-many-uncles": downloaded(
-    /Error while fetching blocks: .{0,200}(?:Item count \d+ exceeds|out of bounds .{0,200}SignedHeader)/,
+    /Error while fetching blocks: .{0,200}(?:Item count \d+ exceeds|out of bounds .{0,200}Header)/,
     ({ block }) => ({
       ...childOf(block),
       parent: block.parent,

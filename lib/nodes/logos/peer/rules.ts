@@ -37,19 +37,14 @@ export const logosPeer: PeerRules = {
 };
 
 /** Returns the rules for one build. */
-export function peerFor({ downloads, notes, checksHeaderFirst }: NodeDialect): PeerRules {
-  const { "uncle-with-false-signature": _signature, "uncle-with-false-proof": _proof, ...reachable } = FORGES;
-  const wrongRoot = must(FORGES["wrong-body-root"], "the forged root");
-  // Such a node stops at the block's own false proof, which hides a wrong root and a false uncle. The case
-  // `changed-body` tests the root with a true header.
-  const forges: PeerRules["forges"] = checksHeaderFirst
-    ? { ...reachable, "wrong-body-root": { ...wrongRoot, only: "gossip" } }
-    : FORGES;
-  const { "false-signature": _, ...unsigned } = forges;
+export function peerFor({ downloads, forgeWays = {} }: NodeDialect): PeerRules {
+  const forges = Object.entries(FORGES).flatMap(([name, forge]) => {
+    const only = forgeWays[name as keyof typeof FORGES];
+    return only === null ? [] : [[name, only ? { ...forge, only } : forge]];
+  });
   return {
     ...logosPeer,
     contactOf: (node) => ({ ...logosPeer.contactOf(node), protocol: "libp2p", encoding: downloads }),
-    // The proof of a private note signs the header, which has no signature to forge.
-    forges: notes.keep ? unsigned : forges,
+    forges: Object.fromEntries(forges),
   };
 }

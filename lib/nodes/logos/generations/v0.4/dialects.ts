@@ -87,7 +87,8 @@ const OWN_CHAIN: Dialect = {
   ...OF_0_3,
   abilities: ["fees", "uncles", "mining", "eras"],
   namesVersion: true,
-  checksHeaderFirst: true,
+  // The case `changed-body` tests the root of a downloaded block with a true header.
+  forgeWays: { "wrong-body-root": "gossip", "uncle-with-false-signature": null, "uncle-with-false-proof": null },
   stateVersion: 2,
   keyFiles,
   genesis: (order) => genesisBlock({ ...FORM, hasFork: true }, order),
