@@ -1,6 +1,6 @@
+#include download.sh
 if [ -n "${NOMOS_RUN_URL:-}" ]; then
-  mkdir -p .nomos/bin
-  curl --fail --silent --show-error --location --output .nomos/bin/nomos-run "$NOMOS_RUN_URL"
+  download "$NOMOS_RUN_URL" nomos-run
   chmod +x .nomos/bin/nomos-run
 elif [ -f package-lock.json ]; then
   npm ci # never by name alone, because anyone could publish a package of that name

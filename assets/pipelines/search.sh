@@ -1,5 +1,5 @@
-mkdir -p .nomos/bin
-curl --fail --silent --show-error --location --output .nomos/bin/node-under-test "$NOMOS_NODE_URL"
+#include download.sh
+download "$NOMOS_NODE_URL" node-under-test
 # Only the content shows an archive, because an address can end with a token.
 if gzip --test <.nomos/bin/node-under-test 2>/dev/null; then
   mv .nomos/bin/node-under-test .nomos/node.tar.gz

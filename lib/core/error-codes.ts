@@ -73,7 +73,7 @@ export const ERROR_CODES = {
   "NR-DOCKER-SUBNET": { class: "error", title: "The Docker Engine has no free subnet" },
   "NR-DOCKER-TOOLS": { class: "error", title: "The image with the tools for link faults is missing" },
   "NR-HOST-ARCHIVE": { class: "error", title: "An archive can't be unpacked" },
-  "NR-HOST-CHECKSUM": { class: "error", title: "A file doesn't match its checksum" },
+  "NR-HOST-CHECKSUM": { class: "error", title: "A file doesn't match its checksum, or has none" },
   "NR-HOST-COMMAND": { class: "error", title: "A command failed" },
   "NR-HOST-BUNDLE": { class: "error", title: "A scenario bundle can't be made or used" },
   "NR-HOST-COMPILER": { class: "error", title: "No working TypeScript compiler was found" },

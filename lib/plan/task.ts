@@ -18,10 +18,25 @@ const PARTS = {
   steps: [texts, "a list of lines"],
   outputs: [v.record(v.string(), v.pipe(v.string(), v.nonEmpty())), "an object with a path for each name"],
   values: [v.record(v.string(), v.unknown()), "an object with a text for each name"],
-  needs: [v.object({}), "an object with tools, tasks or both"],
+  needs: [
+    v.pipe(
+      v.custom((value) => !Array.isArray(value)),
+      v.strictObject({ tools: v.optional(v.unknown()), tasks: v.optional(v.unknown()) }),
+    ),
+    'an object with tools, tasks or both, such as { tasks: ["build"] }',
+  ],
   options: [
-    v.record(v.string(), v.looseObject({ summary: v.string(), check: v.optional(v.function()) })),
-    "an object with an option for each name, each with a summary",
+    v.record(
+      v.string(),
+      v.strictObject({
+        summary: v.string(),
+        default: v.optional(v.string()),
+        variable: v.optional(v.string()),
+        secret: v.optional(v.boolean()),
+        check: v.optional(v.function()),
+      }),
+    ),
+    "an object with an option for each name. An option has a summary, and may have default, variable, secret and check",
   ],
 } as const;
 
@@ -31,10 +46,12 @@ const PARTS = {
  */
 function checkedPart<T>(task: string, part: keyof typeof PARTS, value: T, at: string | undefined): T {
   const [schema, form] = PARTS[part];
-  const { issues } = v.safeParse(schema, value);
-  if (!issues) return value;
-  const path = v.getDotPath(issues[0]);
-  const wrong = path === null ? `${part} is ${shown(value)}` : `${part}.${path} is ${shown(issues[0].input)}`;
+  const [issue] = v.safeParse(schema, value).issues ?? [];
+  // The schema of a record also accepts a list, whose items would then be named by their positions.
+  if (!issue && !(Array.isArray(value) && schema.type === "record")) return value;
+  const path = issue && v.getDotPath(issue);
+  const what = issue?.expected === "never" ? "unknown" : shown(path ? issue.input : value);
+  const wrong = `${part}${path ? `.${path}` : ""} is ${what}`;
   throw new CodedError("NR-PLAN-VALUE", `task(${shown(task)}): ${wrong}`, { hint: `${part} must be ${form}.`, at });
 }
 

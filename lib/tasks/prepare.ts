@@ -1,5 +1,6 @@
 import { realpathSync } from "node:fs";
 import { isAbsolute, join, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { textRedactor } from "../core/redaction.ts";
 import { attempt } from "../host/files/attempt.ts";
@@ -204,7 +205,7 @@ interface TaskRequest extends AskedTask {
 
 /**
  * Returns the requested tasks and their dependencies, with each task after its dependencies. A dependency that was also
- * requested runs with the requested options.
+ * requested runs with the requested options. Any other gets those options of its dependent that it has too.
  * @throws CodedError NR-TASK-UNKNOWN, NR-TASK-CYCLE
  */
 export function inOrder(asked: readonly AskedTask[], known: ReadonlyMap<string, Task>): readonly TaskRequest[] {
@@ -221,13 +222,29 @@ export function inOrder(asked: readonly AskedTask[], known: ReadonlyMap<string, 
       const wanted = requests.filter(({ task }) => task.name === need);
       const task = findTask(need, known, `task ${name} needs ${need}`);
       for (const each of wanted) place(each, [...path, name]);
-      if (!ordered.some(({ task }) => task.name === need)) place({ task, options: {}, asked: false }, [...path, name]);
+      if (wanted.length > 0) continue;
+      const options = passedOn(request, task);
+      const earlier = ordered.find((one) => one.task === task);
+      if (!earlier) place({ task, options, asked: false }, [...path, name]);
+      else if (!isDeepStrictEqual(earlier.options, options)) throw twoValues(task, name);
     }
     ordered.push(request);
   };
   const requests = asked.map((request) => ({ ...request, asked: true }));
   for (const request of requests) place(request, []);
   return ordered;
+}
+
+/** Returns the options that were given to a task and that a task which it needs has too. */
+function passedOn({ task, options }: AskedTask, needed: Task): Record<string, string> {
+  const shared = Object.entries(options).filter(([name]) => Object.hasOwn(needed.options, name));
+  return Object.fromEntries(shared.map(([name, value]) => [name, meaningOf(task, name, value) ?? value]));
+}
+
+function twoValues({ name }: Task, dependent: string): CodedError {
+  return new CodedError("NR-TASK-OPTION", `${dependent} and another task need ${name} with different options`, {
+    hint: `Give both the same options, or name ${name} with its own options before them.`,
+  });
 }
 
 /** Finds a task by name. @throws CodedError NR-TASK-UNKNOWN with the nearest name */

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import * as v from "valibot";
 import type { ErrorCode } from "../core/error-codes.ts";
 import { CodedError } from "../core/errors.ts";
@@ -43,13 +43,19 @@ export async function localFile({ folder }: TaskGiven, written: string, expected
 type Downloader = Pick<TaskContext, "env" | "download" | "note" | "scratch">;
 
 /**
- * Downloads a file and verifies its SHA-256. If none is given, a file of a GitHub release is verified against the
- * SHA-256 that GitHub lists.
+ * Downloads a file that has programs, and verifies its SHA-256. If none is given, a file of a GitHub release is verified
+ * against the SHA-256 that GitHub lists.
+ * @throws CodedError NR-HOST-CHECKSUM, also if there is no checksum
  */
 export async function remoteFile(ctx: Downloader, url: string, path: string, sha256?: string): Promise<ReleaseFile> {
-  const actual = await withToken(ctx, url, path, sha256);
-  if (sha256 === undefined) verifyDigest(url, actual, await listedDigest(ctx, url));
-  return { path, from: url, sha256: actual };
+  const file = await remoteData(ctx, url, path, sha256);
+  if (sha256 === undefined) verifyDigest(url, file.sha256, await listedDigest(ctx, url));
+  return file;
+}
+
+/** Downloads a file that is never run, and verifies its SHA-256 if one is given. */
+export async function remoteData(ctx: Downloader, url: string, path: string, sha256?: string): Promise<ReleaseFile> {
+  return { path, from: url, sha256: await withToken(ctx, url, path, sha256) };
 }
 
 /** Sends GITHUB_TOKEN to GitHub, which raises the rate limit. GitHub rejects an expired token even for public files. */
@@ -68,29 +74,26 @@ async function withToken(ctx: Downloader, url: string, path: string, sha256?: st
   }
 }
 
-/** Asks GitHub's API for the SHA-256 of a release's file. Returns undefined for other URLs, or if it has none. */
-async function listedDigest(ctx: Downloader, url: string): Promise<string | undefined> {
+/** Asks GitHub's API for the SHA-256 of a release's file. */
+async function listedDigest(ctx: Downloader, url: string): Promise<string> {
   const { origin, pathname } = new URL(url);
+  const unverified = (why: string) =>
+    new CodedError("NR-HOST-CHECKSUM", `${basename(pathname)} can't be verified, because ${why}`, {
+      hint: "Give the archive's SHA-256 with the option sha256. If GitHub limits your requests, set GITHUB_TOKEN.",
+    });
   const [, repository, tag, file] = RELEASE_FILE.exec(pathname) ?? [];
-  if (file === undefined) return undefined;
+  if (file === undefined) throw unverified("it doesn't come from a release on GitHub");
   // Assume that any other host with such release URLs is a GitHub Enterprise server.
   const api = origin === "https://github.com" ? "https://api.github.com" : `${origin}/api/v3`;
   const path = join(ctx.scratch, "release.json");
-  let why = "the release lists no SHA-256 for it";
-  try {
-    await withToken(ctx, `${api}/repos/${repository}/releases/tags/${tag}`, path);
-    const release = v.safeParse(RELEASE, jsonOrNull(await readFile(path, "utf8")));
-    const asset = release.success ? release.output.assets.find(({ name }) => name === file) : undefined;
-    const [, listed] = /^sha256:([\da-f]{64})$/i.exec(asset?.digest ?? "") ?? [];
-    if (listed !== undefined) return listed;
-  } catch (thrown) {
-    // Continue without a checksum if the API doesn't answer. Its rate limit is low, and proxies often allow only
-    // downloads.
-    if (!(thrown instanceof CodedError && NO_ANSWER.has(thrown.code))) throw thrown;
-    why = thrown.message;
-  }
-  ctx.note(`${file} was not verified, because ${why}; the option sha256 verifies it`);
-  return undefined;
+  await withToken(ctx, `${api}/repos/${repository}/releases/tags/${tag}`, path).catch((thrown: unknown) => {
+    throw thrown instanceof CodedError && NO_ANSWER.has(thrown.code) ? unverified(thrown.message) : thrown;
+  });
+  const release = v.safeParse(RELEASE, jsonOrNull(await readFile(path, "utf8")));
+  const asset = release.success ? release.output.assets.find(({ name }) => name === file) : undefined;
+  const [, listed] = /^sha256:([\da-f]{64})$/i.exec(asset?.digest ?? "") ?? [];
+  if (listed === undefined) throw unverified("the release lists no SHA-256 for it");
+  return listed;
 }
 
 /** Returns the option `dir` for a message: an absolute path, unless it starts with `~/`. */

@@ -93,6 +93,8 @@ Next: nomos-run plan ${file}           # shows what a run would do
 const PIPELINE_ADVICE = `Next: give the pipeline a way to get nomos-run, and commit the files.
       Either add nomos-run to the root's package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.
       For a nightly search for bugs, also set NOMOS_NODE_URL to the address of your node's executable.
+      End each address with #sha256= and the file's checksum.
+
 `;
 const LOG_ADVICE =
   "The log of the job compare can show how to stop nodes. If your logs are public, run it in a private mirror.";

@@ -102,10 +102,10 @@ export function openShell(given: ShellOptions): OpenShell {
     $: $(settings) as unknown as Shell,
     lend: (work) =>
       within(async () => {
-        const before = process.cwd();
+        const before = { folder: process.cwd(), env: { ...process.env } };
         // Keep the zx settings that the user's file has made, and its changes to `process.env`.
         Object.assign($, settings, {
-          env: $.env,
+          env: $.env === process.env ? $.env : { ...$.env },
           cwd: $.cwd ?? folder,
           shell: typeof $.shell === "string" ? $.shell : shell,
           prefix: $.prefix ?? prefix,
@@ -115,8 +115,11 @@ export function openShell(given: ShellOptions): OpenShell {
         try {
           return await lender.run(settings, work);
         } finally {
-          // Restore the working directory, because zx's `cd` changes it for the whole process.
-          if (attempt(() => process.cwd()) !== before) process.chdir(before);
+          // Undo what zx's `cd` and `$.env` change for the whole process. Otherwise the next task's result would depend
+          // on whether this one ran or was up to date.
+          if (attempt(() => process.cwd()) !== before.folder) process.chdir(before.folder);
+          for (const name of Object.keys(process.env)) if (!(name in before.env)) delete process.env[name];
+          Object.assign(process.env, before.env);
         }
       }),
   };

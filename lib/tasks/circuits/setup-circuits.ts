@@ -5,7 +5,7 @@ import type { TaskContext, TaskGiven } from "../../model/task.ts";
 import { task } from "../../plan/task.ts";
 import { checkSha256, checkUrl, matching, oneOf } from "../option-checks.ts";
 import { defaultPlatform, PLATFORMS, type Platform } from "../platform.ts";
-import { localFile, type ReleaseFile, releaseOptions, remoteFile, shownFolder } from "../releases.ts";
+import { localFile, type ReleaseFile, releaseOptions, remoteData, remoteFile, shownFolder } from "../releases.ts";
 
 /** The last release with KZG parameters that the Rust testing framework used. */
 const VERSION = "v0.3.1";
@@ -124,7 +124,7 @@ async function kzgOf(ctx: TaskContext, path: string): Promise<Omit<ReleaseFile, 
   const { kzg, "kzg-sha256": expected } = ctx.options;
   if (kzg === "none") return null;
   const { from, sha256 } =
-    kzg === undefined ? await remoteFile(ctx, kzgUrl(ctx), path, expected) : await localFile(ctx, kzg, expected);
+    kzg === undefined ? await remoteData(ctx, kzgUrl(ctx), path, expected) : await localFile(ctx, kzg, expected);
   if (kzg !== undefined) {
     await copyFile(from, path);
     await chmod(path, 0o644);

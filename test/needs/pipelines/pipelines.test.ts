@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
@@ -53,7 +54,11 @@ async function nodeScript(t: TestContext): Promise<string> {
   const { stdout } = await nomosRun(t, ["--version"], { cwd });
   const script = `#!/bin/sh\n[ "$1" = --version ] || exec '${EXECUTABLE}' "$@"\nprintf %s '${stdout}'\n`;
   writeFileSync(join(cwd, "node"), script);
-  return pathToFileURL(join(cwd, "node")).href;
+  return addressOf(join(cwd, "node"));
+}
+
+function addressOf(file: string): string {
+  return `${pathToFileURL(file)}#sha256=${createHash("sha256").update(readFileSync(file)).digest("hex")}`;
 }
 
 interface Step {
@@ -73,7 +78,7 @@ test("the GitHub workflow passes the linters, and its commands run the scenarios
   const runJob = async (job: { env?: Step["env"]; steps: Step[] }, shard: number) => {
     const cwd = checkout(t, root);
     const values: Record<string, unknown> = {
-      "vars.NOMOS_RUN_URL": pathToFileURL(EXECUTABLE),
+      "vars.NOMOS_RUN_URL": addressOf(EXECUTABLE),
       "matrix.shard": shard,
       "strategy.job-total": shards.length,
     };
@@ -119,7 +124,7 @@ export default scenario("red").topologyWith((t) => t.validators(2)).without("agr
     assert.equal(artifacts.when, "always");
     return result;
   };
-  const NOMOS_RUN_URL = pathToFileURL(EXECUTABLE).href;
+  const NOMOS_RUN_URL = addressOf(EXECUTABLE);
   const { parallel, artifacts } = pipeline["nomos-run:scenarios"];
   for (const [i, expected] of [0, 1].entries()) {
     const cwd = checkout(t, root);
@@ -146,9 +151,18 @@ export default scenario("red").topologyWith((t) => t.validators(2)).without("agr
   const release = scratch(t);
   writeFileSync(join(release, "logos-blockchain-node"), "#!/bin/sh\n");
   await bash(t, "tar -czf download logos-blockchain-node", release, {});
+  const plain = pathToFileURL(join(release, "download")).href;
+  for (const NOMOS_NODE_URL of [plain, `${plain}#sha256=${"0".repeat(64)}`]) {
+    const refused = await runJob("nomos-run:search", night, { ...own, NOMOS_NODE_URL });
+    assert.deepEqual(
+      [refused.code, /node-under-test doesn't have the expected checksum/.test(refused.stderr)],
+      [1, true],
+    );
+  }
+  await bash(t, "sha256sum download > download.sha256", release, {});
   const unpacked = await runJob("nomos-run:search", night, {
     ...own,
-    NOMOS_NODE_URL: pathToFileURL(join(release, "download")).href,
+    NOMOS_NODE_URL: plain,
   });
   assert.equal(readFileSync(join(night, ".nomos/bin/node-under-test"), "utf8"), "#!/bin/sh\n", unpacked.stderr);
 

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { download } from "../../../lib/host/files/download.ts";
-import { remoteFile } from "../../../lib/tasks/releases.ts";
+import { remoteData, remoteFile } from "../../../lib/tasks/releases.ts";
 import { scratch } from "../../support/program.ts";
 import { hurriedClock } from "./support/serve.ts";
 
@@ -49,8 +49,8 @@ async function github(t: TestContext, files: Record<string, string>, token = "")
     download: async (url, path, { sha256, headers = {} } = {}) =>
       (await download({ ...how, url, path, sha256, headers })).sha256,
   };
-  const get = async (url: string, sha256?: string) =>
-    readFileSync((await remoteFile(ctx, url, join(folder, "file"), sha256)).path, "utf8");
+  const get = async (url: string, sha256?: string, fetchFile = url === ASSET ? remoteFile : remoteData) =>
+    readFileSync((await fetchFile(ctx, url, join(folder, "file"), sha256)).path, "utf8");
   return { asked, notes, get };
 }
 
@@ -79,10 +79,13 @@ test("the downloader compares a release's file with the digest that GitHub lists
   assert.equal(await bad.get(ASSET, SHA256), CONTENT);
 });
 
-test("the downloader says that a release's file wasn't verified if GitHub lists no digest", async (t) => {
+test("the downloader refuses a file with programs if it finds no checksum for it", async (t) => {
+  const refusal = { code: "NR-HOST-CHECKSUM", message: /can't be verified, because / };
   for (const api of [{}, { [API]: listing(null) }, { [API]: "<html>" }]) {
-    const { notes, get } = await github(t, { [ASSET]: CONTENT, ...api });
-    assert.equal(await get(ASSET), CONTENT);
-    assert.match(notes.join(), /^node\.tar\.gz was not verified, because .+; the option sha256 verifies it$/);
+    const { get } = await github(t, { [ASSET]: CONTENT, ...api });
+    await assert.rejects(get(ASSET), refusal);
   }
+  const { get } = await github(t, { [RAW]: CONTENT });
+  await assert.rejects(get(RAW, undefined, remoteFile), refusal);
+  assert.equal(await get(RAW, SHA256, remoteFile), CONTENT);
 });

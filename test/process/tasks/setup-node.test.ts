@@ -61,7 +61,6 @@ test("setup-node installs nothing if the archive isn't the one that the release 
   assert.match((await run(url)).stderr, /NR-HOST-CHECKSUM/);
   assert.equal(existsSync(join(cwd, "node")), false);
   digest = `sha256:${sha256}`;
-  const { code, stdout, stderr } = await run(url);
+  const { code, stderr } = await run(url);
   assert.equal(code, 0, stderr);
-  assert.doesNotMatch(stdout, /not verified/);
 });

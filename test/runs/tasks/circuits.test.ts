@@ -10,6 +10,8 @@ import { scratch } from "../../support/program.ts";
 
 const REV = "ad104981ca79da20183550b5aced9e49773fb6d5";
 
+const digestOf = (file: string) => execFileSync("sha256sum", [file], { encoding: "utf8" }).split(" ")[0];
+
 /**
  * Starts a file server with a release of circuits for a platform and the node's KZG file, with the same paths as on
  * GitHub.
@@ -18,6 +20,8 @@ async function prepare(t: TestContext, { platform = "linux-x86_64", plan = "good
   const files = scratch(t);
   const cwd = scratch(t);
   const server = await serve(t, files);
+  /** The option with the checksum of the first release. */
+  let checksum: string[] = [];
   const release = (version: string, mark: string) => {
     const top = join(files, "nomos-circuits");
     mkdirSync(join(top, "zksign"), { recursive: true });
@@ -26,12 +30,19 @@ async function prepare(t: TestContext, { platform = "linux-x86_64", plan = "good
     mkdirSync(join(files, version), { recursive: true });
     const tar = join(files, version, `nomos-circuits-${version}-${platform}.tar.gz`);
     execFileSync("tar", ["-czf", tar, "-C", files, "nomos-circuits"]);
+    if (version === "v0.3.1") checksum = [`sha256=${digestOf(tar)}`];
     return tar;
   };
   mkdirSync(join(files, REV, "tests/kzgrs"), { recursive: true });
   writeFileSync(join(files, REV, "tests/kzgrs/kzgrs_test_params"), "powers of tau");
   const run = (...options: string[]) => {
-    const usual = [`url=${server.url}/${plan}/`, `kzg-url=${server.url}/good`, "platform=linux-x86_64", "dir=circuits"];
+    const usual = [
+      `url=${server.url}/${plan}/`,
+      `kzg-url=${server.url}/good`,
+      "platform=linux-x86_64",
+      "dir=circuits",
+      ...checksum,
+    ];
     const nameOf = (option: string) => option.split("=")[0];
     const left = usual.filter((option) => options.every((other) => nameOf(other) !== nameOf(option)));
     return runProgram(t, ["task", "setup-circuits", ...left, ...options], {
@@ -54,13 +65,13 @@ test(
     assert.equal(read("kzgrs_test_params"), "powers of tau");
     assert.match(read("zksign/witness_generator"), /one/);
     assert.equal(read("VERSION"), "v0.3.1\n");
-    const digest = execFileSync("sha256sum", [tar], { encoding: "utf8" }).split(" ")[0];
+    const digest = digestOf(tar);
     const sources = JSON.parse(read("sources.json")) as Record<string, unknown>;
     assert.deepEqual([sources["platform"], sources["archiveSha256"]], ["linux-x86_64", digest]);
     assert.match((await run()).stdout, /setup-circuits skipped/);
     assert.equal((await server.requests()).length, 2);
 
-    release("v0.3.2", "two");
+    const newer = release("v0.3.2", "two");
     const failed = await run("version=v9.9.9");
     assert.match(
       failed.stderr,
@@ -69,7 +80,14 @@ test(
     assert.match(read("zksign/witness_generator"), /one/, "the old circuits stay");
     const second = await runProgram(
       t,
-      ["task", "setup-circuits", `url=${server.url}/good`, `kzg-url=${server.url}/good`, "dir=circuits"],
+      [
+        "task",
+        "setup-circuits",
+        `url=${server.url}/good`,
+        `kzg-url=${server.url}/good`,
+        "dir=circuits",
+        `sha256=${digestOf(newer)}`,
+      ],
       {
         cwd,
         env: { NOMOS_CIRCUITS_VERSION: "v0.3.2", NOMOS_CIRCUITS_PLATFORM: "linux-x86_64" },
@@ -117,7 +135,7 @@ test("setup-circuits installs circuits from local files while offline, and verif
   const tar = release("v0.3.1", "mine");
   copyFileSync(tar, join(cwd, "given.tar.gz"));
   copyFileSync(join(files, REV, "tests/kzgrs/kzgrs_test_params"), join(cwd, "given.kzg"));
-  const digest = execFileSync("sha256sum", [tar], { encoding: "utf8" }).split(" ")[0];
+  const digest = digestOf(tar);
   const given = ["archive=given.tar.gz", "kzg=given.kzg"];
   assert.match(
     (await run(...given, `sha256=${"0".repeat(64)}`)).stderr,

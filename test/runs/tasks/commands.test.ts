@@ -29,6 +29,19 @@ export const exits = task("exits", {
     process.exit(0);
   },
 });
+const options = { image: { summary: "which one", default: "all" } };
+export const build = task("build", {
+  options,
+  async run({ options }) {
+    $.env.FLAVOUR = process.env.OTHER = "debug";
+    await $\`echo \${options.image} $FLAVOUR > built.txt\`;
+  },
+});
+export const check = task("check", {
+  options,
+  needs: { tasks: ["build"] },
+  run: async () => void (await $\`env > seen.txt\`),
+});
 export const noisy = task("noisy", {
   async run() {
     console.log("hello");
@@ -41,6 +54,14 @@ function project(t: TestContext) {
   writeFileSync(join(cwd, "nomos.tasks.ts"), TASKS);
   return { cwd, run: (...words: string[]) => runProgram(t, ["task", ...words], { cwd, env: { MARK: cwd } }) };
 }
+
+test("a needed task gets its dependent's options, and its changes of the environment end with it", async (t) => {
+  const { cwd, run } = project(t);
+  const { code, stderr } = await run("check", "image=one");
+  assert.equal(code, 0, stderr);
+  assert.equal(readFileSync(join(cwd, "built.txt"), "utf8"), "one debug\n");
+  assert.doesNotMatch(readFileSync(join(cwd, "seen.txt"), "utf8"), /=debug$/m);
+});
 
 test("a task runs again if a linked input, or the output of a task that it needs, has changed", async (t) => {
   const { cwd, run } = project(t);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { checkNodeIndices } from "../../../lib/plan/checks/network.ts";
+import { shown } from "../../../lib/plan/shown.ts";
 import { type TaskDefinition, task } from "../../../lib/plan/task.ts";
 
 const given = { folder: "/", options: {} };
@@ -16,6 +17,10 @@ test("an invalid task property is reported with its line, even if a function com
     [{ values: 5 }, "values is 5"],
     [{ needs: { tools: "tar" } }, 'tools is "tar"'],
     [{ needs: { tasks: "doctor" } }, 'tasks is "doctor"'],
+    [{ needs: ["doctor"] }, `needs is ${shown(["doctor"])}`],
+    [{ needs: { task: ["doctor"] } }, "needs.task is unknown"],
+    [{ outputs: ["a"] }, `outputs is ${shown(["a"])}`],
+    [{ options: { a: { summary: "x", defualt: "y" } } }, "options.a.defualt is unknown"],
     [{ options: { a: null } }, "options.a is null"],
     [{ options: { a: { summary: "x", check: true } } }, "options.a.check is true"],
   ] as const) {
