@@ -129,11 +129,13 @@ async function dispatch(argv: readonly string[], context: CliContext): Promise<n
   if (elsewhere) return await elsewhere;
   // Imported on demand, so that other commands start quickly.
   using _level = args.has("quiet") || args.has("verbose") ? (await import("./notes.ts")).useLevel(args) : null;
-  using _logs = args.has("json") || args.trailing ? logToErrors() : null;
+  using _logs = args.has("json") || args.trailing || printsDocument(args) ? logToErrors() : null;
   const configured = await configure(command, args, context).catch((thrown: unknown) => {
     command.onRefused?.(args, context);
     throw thrown;
   });
+  // The project file may name the reporter too.
+  using _ofProject = printsDocument(configured.args) ? logToErrors() : null;
   try {
     return (await command.run(configured.args, loadingContext(args, context), COMMANDS)) ?? EXIT.passed;
   } catch (thrown) {
@@ -180,4 +182,9 @@ async function choose(argv: readonly string[], folder: string): Promise<{ comman
 async function commandNamed(wanted: string | undefined): Promise<Command | undefined> {
   const listed = COMMANDS.find(({ name, formerName = name }) => name === wanted || formerName === wanted);
   return listed && loadCommand(listed);
+}
+
+/** Returns true if a reporter writes a document to standard output, which a scenario's prints must not spoil while it loads. */
+function printsDocument(args: Arguments): boolean {
+  return args.values("reporter").some((text) => /^(?:json|junit)(?:=\/dev\/stdout)?$/.test(text));
 }

@@ -42,7 +42,7 @@ export function outputOf(name: StreamName): Output {
     stream.on("error", (error) => closed.abort(error));
   });
   const write = (text: string | Uint8Array) => {
-    if (!closed.signal.aborted) process[name].write(text);
+    if (!closed.signal.aborted) writeOwn(name, text);
   };
   return {
     write: (text) => write(forOutput(text)),
@@ -71,7 +71,7 @@ export function outputOf(name: StreamName): Output {
     drained: async () => {
       if (!stream?.writableLength || closed.signal.aborted) return;
       await new Promise<void>((done) => {
-        process[name].write("", () => done());
+        writeOwn(name, "", () => done());
       });
     },
   };
@@ -86,11 +86,34 @@ function isDevice(descriptor: number): boolean {
   }
 }
 
-/** Sends what the user's code logs to standard error, while a program reads standard output. */
-export function logToErrors(): Disposable {
+/** The real `write` of standard output, while the user's code gets that of standard error in its place. */
+let undiverted: NodeJS.WriteStream["write"] | undefined;
+let isDiverting = false;
+
+function writeOwn(name: StreamName, text: string | Uint8Array, done?: () => void): void {
+  const stream = process[name];
+  Reflect.apply((name === "stdout" && undiverted) || stream.write, stream, [text, done]);
+}
+
+/** Sends what the user's code prints to standard error, while a program reads standard output. */
+export function logToErrors(): Disposable | null {
+  if (isDiverting) return null;
+  isDiverting = true;
   const { log, info, debug, error } = console;
   Object.assign(console, { log: error, info: error, debug: error });
-  return { [Symbol.dispose]: () => void Object.assign(console, { log, info, debug }) };
+  // Opening the stream takes longer than a short command does, so wait until somebody uses it.
+  onceOpened("stdout", (stream) => {
+    if (!isDiverting || undiverted) return;
+    undiverted = stream.write;
+    stream.write = (...args: unknown[]) => Reflect.apply(process.stderr.write, process.stderr, args);
+  });
+  return {
+    [Symbol.dispose]() {
+      Object.assign(console, { log, info, debug });
+      if (undiverted) process.stdout.write = undiverted;
+      [isDiverting, undiverted] = [false, undefined];
+    },
+  };
 }
 
 /** Watches both streams, because notices and a scenario's `console.log` reach the terminal without passing an output. */

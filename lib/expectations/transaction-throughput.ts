@@ -7,7 +7,7 @@ import { fullOccupancy } from "../model/stake.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { metric } from "../plan/shown.ts";
-import { intendedWithin, loadStages } from "../workloads/traffic/transactions/load.ts";
+import { intendedWithin, loadStages, sendingMs } from "../workloads/traffic/transactions/load.ts";
 import { RATE_UNIT, transactionsIn } from "../workloads/traffic/transactions/options.ts";
 import { inWindow, summarise, undecided } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
@@ -47,7 +47,8 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
       }
       const stages = loadStages(load);
       const unitMs = per === "second" ? 1_000 : blockIntervalMs;
-      const sent = (intendedWithin(stages, plan.durationMs, blockIntervalMs) * unitMs) / plan.durationMs;
+      const sent =
+        (intendedWithin(stages, plan.durationMs, blockIntervalMs) * unitMs) / sendingMs(stages, plan.durationMs);
       if (sent >= atLeast) return [];
       const message = `the plan sends only ${metric(sent)} transactions per ${per} on average, so ${metric(atLeast)} can't be included`;
       return [
@@ -79,14 +80,16 @@ function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): J
   if (!began || !ended || sent.length === 0) return undecided("no transaction was sent");
 
   const unitMs = per === "second" ? 1_000 : window.slotMs / fullOccupancy(evidence);
-  const rateOf = (count: number) => (count * unitMs) / (ended.t - began.t);
-  const included = sent.filter(({ block }) => block !== null && block.t <= ended.t).length;
+  const load = transactionsIn(evidence.plan);
+  const until = load ? Math.min(ended.t, began.t + sendingMs(loadStages(load), Infinity)) : ended.t;
+  const rateOf = (count: number) => (count * unitMs) / (until - began.t);
+  const included = sent.filter(({ block }) => block !== null && block.t <= until).length;
   const unsent = sent.filter(({ missedByGenerator }) => missedByGenerator).length;
   const rate = rateOf(included);
   const facts = `${counted(included, "transaction")} included during the drive, ${metric(rate)} per ${per} (at least ${metric(atLeast)} needed)`;
   // The network might have reached the rate if the generator had sent everything on time.
   const doubtful = rate < atLeast && rateOf(included + unsent) >= atLeast;
-  const late = lateIn({ from: began.t, to: ended.t }, (1 - rate / atLeast) * (ended.t - began.t));
+  const late = lateIn({ from: began.t, to: until }, (1 - rate / atLeast) * (until - began.t));
   return {
     ...(rate < atLeast && !doubtful && { violations: [violation("rate-too-low", facts, late)] }),
     ...summarise(

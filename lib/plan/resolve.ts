@@ -261,7 +261,10 @@ function draftPlan(
   // Custom nodes connect to each other on their own; a layout only matters for a blockchain.
   const layout = nodeKind.service || topology.startedBySteps ? "full" : topology.layout;
   const named = planPrograms(inputs, nodeKind.name, roster(topology));
-  const nodes = withNeighbours(layout, named.nodes);
+  // The checks refuse a mesh with too many links, whose lists of neighbours would fill the memory first.
+  const nodes = canBeLaidOut(layout, named.nodes.length)
+    ? withNeighbours(layout, named.nodes)
+    : named.nodes.map((node) => ({ ...node, neighbours: [] }));
   const setup = withInstalls(plannedSetup(document, customs), named.programs, inputs);
   const folders = planNodeFolders(inputs, nodeKind, named.programs);
   const { restMs } = nodeKind.program;

@@ -180,11 +180,21 @@ function matchOf(group: Group, baselines: readonly Group[], groups: readonly Gro
         moved: Number(one.test.name !== to.test.name),
       }))
       .sort((a, b) => a.distance - b.distance || a.moved - b.moved)[0]?.one;
-  const candidates = alike(group, baselines);
+  const related = alike(group, baselines);
+  // The cells of a matrix differ in some fields, and only cells that agree in all of these measure the same thing.
+  const axes = new Set([related, alike(group, groups)].flatMap(varyingPaths));
+  const candidates = related.filter(
+    ({ plan }) => !documentDifferences(plan, group.plan).some(({ path }) => axes.has(path)),
+  );
   const match = nearest(group, candidates);
   if (!match) return undefined;
   const rivals = alike(match, groups);
   return (candidates.length === 1 ? rivals.includes(group) : nearest(match, rivals) === group) ? match : undefined;
+}
+
+/** Returns the fields in which the plans of these groups differ from each other. */
+function varyingPaths([first, ...others]: readonly Group[]): string[] {
+  return others.flatMap(({ plan }) => documentDifferences(first?.plan, plan).map(({ path }) => path));
 }
 
 const FIELDS_IN_TITLE = 3;

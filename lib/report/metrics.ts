@@ -5,11 +5,14 @@ import { latencyOf } from "../model/evidence/folds/start.ts";
 import { foldTransactions } from "../model/evidence/folds/transactions.ts";
 import { findWindow } from "../model/evidence/folds/window.ts";
 import { latencyMetrics } from "../model/evidence/latency.ts";
+import type { Plan } from "../model/plan.ts";
 import { isSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Detail, Margin, Metric } from "../model/verdict.ts";
 import type { JudgedExpectation } from "../runner/record/judged.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
+import { loadStages, sendingMs } from "../workloads/traffic/transactions/load.ts";
+import { transactionsIn } from "../workloads/traffic/transactions/options.ts";
 
 /** The unit of a metric's raw value. It is empty for counts and for texts. */
 export type Unit = "ms" | "%" | "MiB" | "slots" | "tx/s" | "tx/block" | "";
@@ -153,24 +156,27 @@ const KEY_METRICS = [
 ] as const;
 
 /**
- * Returns those key metrics that a run has. Throughput is the included transactions per second of the drive. Recovery
- * is the longest time from the end of a fault until the nodes shared a chain, or else until the fault had healed.
+ * Returns those key metrics that a run has. Throughput is the included transactions per second of the time in
+ * which the plan sends them. Recovery is the longest time from the end of a fault until the nodes shared a chain, or else until the fault had healed.
  * @param events without them, p95 is known only if it had a limit, and recovery only if convergence was judged
  */
 export function keyMetrics(
   { expectations, stages }: Pick<RunReport, "expectations" | "stages">,
-  events: readonly RunEvent[] = [],
+  events: readonly RunEvent[],
+  plan?: Plan,
 ): readonly KeyMetric[] {
   const of = (kind: string, id: string) => {
     const value = expectations.find((judged) => judged.kind === kind)?.figures[id];
     return typeof value === "number" ? value : undefined;
   };
   const included = of("transaction-throughput", "included") ?? of("transaction-inclusion", "included");
-  const driveMs = stages.find(({ stage }) => stage === "drive")?.ms;
+  const driveMs = stages.find(({ stage }) => stage === "drive")?.ms ?? 0;
+  const load = plan && transactionsIn(plan);
+  const loadMs = load ? sendingMs(loadStages(load), driveMs) : driveMs;
   const p50 = of("transaction-inclusion", "inclusionP50Ms");
   const values = {
     blocks: of("liveness", "blocks") ?? blocksIn(events),
-    throughput: included !== undefined && driveMs ? (1_000 * included) / driveMs : undefined,
+    throughput: included !== undefined && loadMs ? (1_000 * included) / loadMs : undefined,
     p50,
     p95: of("transaction-inclusion", "inclusionP95Ms") ?? (p50 === undefined ? undefined : p95In(events)),
     p99: of("transaction-inclusion", "inclusionP99Ms"),

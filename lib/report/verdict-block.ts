@@ -83,7 +83,7 @@ export function verdictBlock(
 ): string {
   const view = viewOf(header, screen);
   const results = resultsOf(report, events);
-  const metrics = metricLines(keyMetrics(report, events), view);
+  const metrics = metricLines(keyMetrics(report, events, header.plan), view);
   const verdict = verdictLines(report, results, events, view);
   const versions = versionTexts(events);
   const addresses = report.kept ? keptAddresses(header.folder, header.plan) : [];

@@ -49,7 +49,9 @@ export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] 
     const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
     // Compare runs by the kind of proofs that they actually used, not by the kind that their plan asked for.
     const plan = withProofs(lock.plan, report.nodeProgram?.proofs);
-    return [{ folder, runId, verdict, test, plan, figures: [...keyMetrics(report, events), ...stepsTime(report)] }];
+    return [
+      { folder, runId, verdict, test, plan, figures: [...keyMetrics(report, events, plan), ...stepsTime(report)] },
+    ];
   });
   if (left.length > 0 && !isRun) {
     warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));

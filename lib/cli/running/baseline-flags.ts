@@ -1,11 +1,13 @@
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { invalidFlag, valueError } from "../../core/refusals.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import type { Tolerances } from "../../report/comparison.ts";
 import type { KeyMetric } from "../../report/metrics.ts";
+import { readReport } from "../../runner/record/run-report.ts";
 import type { Baseline } from "../../suites/baseline.ts";
 import { baselineOf, type Side, type StoredSample, samplesOf } from "../../suites/baseline.ts";
+import { earlierRepeats } from "../../suites/job-record.ts";
 import { madeAt, storedIn } from "../../suites/recorded/stored-runs.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CliContext } from "../context.ts";
@@ -47,7 +49,11 @@ export async function findSide(written: string, args: Arguments, context: CliCon
   const isId = written === "" || written === "latest" || existsSync(join(outFolder(args, context), "runs", written));
   const runs = isId && !/[./]/.test(written) ? [] : storedIn(path).runs.filter((run) => run !== path);
   if (runs.length === 0) return { folders: [await findRunFolder(written, args, context)], isRun: true };
-  return { folders: runs.toSorted((a, b) => madeAt(a) - madeAt(b)), isRun: false };
+  // Leave out the attempts that `--retries` has repeated, as the command that made them did.
+  const outs = new Set(runs.map((run) => dirname(dirname(run))));
+  const repeated = new Set([...outs].flatMap((out) => earlierRepeats(out).map((run) => join(out, "runs", run))));
+  const counted = runs.filter((run) => !repeated.has(run) || readReport(run)?.verdict !== "inconclusive");
+  return { folders: counted.toSorted((a, b) => madeAt(a) - madeAt(b)), isRun: false };
 }
 
 /** Reads the baseline before any run starts, so `latest` is the run before this command. @throws CodedError */

@@ -60,7 +60,8 @@ function interval(nodes: number): number {
 
 /**
  * Sums each metric's samples that have the requested labels, and omits metrics that the node doesn't export. If no
- * sample has these labels the value is 0, because nodes only export a label once they have counted something for it.
+ * sample has these labels the value is 0, because nodes only export a label's value once they have counted something
+ * for it. A filter on a label that the metric lacks can never match, so that metric is omitted too.
  */
 function valuesOf(text: string, metrics: readonly string[]): Record<string, number> {
   const samples = parseExposition(text);
@@ -72,7 +73,8 @@ function valuesOf(text: string, metrics: readonly string[]): Record<string, numb
       Object.entries(wanted?.labels ?? {}).every(([label, value]) => labels[label] === value),
     );
     const sum = sumBy(own, ({ value }) => value);
-    if (named.length > 0 && Number.isFinite(sum)) values[metric] = sum;
+    const canMatch = named.some(({ labels }) => Object.keys(wanted?.labels ?? {}).every((label) => label in labels));
+    if (canMatch && Number.isFinite(sum)) values[metric] = sum;
   }
   return values;
 }

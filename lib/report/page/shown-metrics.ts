@@ -57,8 +57,8 @@ export function shownExpectations(rows: readonly Row[]): readonly ShownExpectati
   });
 }
 
-function keyMetricsOf({ report, events }: RunRecord): readonly KeyMetric[] {
-  return report && "stages" in report ? keyMetrics(report, events) : [];
+function keyMetricsOf({ report, events, plan }: RunRecord): readonly KeyMetric[] {
+  return report && "stages" in report ? keyMetrics(report, events, plan) : [];
 }
 
 /**

@@ -139,6 +139,31 @@ export const b = judged("broken", inTurn("b", "inconclusive", "failed", "passed"
   assert.match((await ask(["summary"], { cwd })).stdout, /and was repeated\n.*\n1 failed, 1 passed\n$/s);
 });
 
+test("diff leaves out an attempt that --retries has repeated", async (t) => {
+  const { cwd, run } = project(
+    t,
+    `export const a = judged("disturbed", inTurn("a", "inconclusive", "passed")).build();`,
+  );
+  assert.equal((await run("--retries", "1", "--out", "new", "--no-report")).code, 0);
+  const { stdout } = await nomosRun(t, ["diff", "new", "new", "--json"], { cwd });
+  assert.equal(JSON.parse(stdout).comparisons[0].runs.after.length, 1);
+});
+
+test("with --reporter json, nothing that a scenario prints reaches standard output", async (t) => {
+  const { run } = project(
+    t,
+    `console.table(["loading"]);
+export const a = judged("chatty", () => (process.stdout.write("."), "passed")).build();`,
+  );
+  const { stdout, stderr } = await run("--reporter", "json", "--no-report");
+  const lines = stdout
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  assert.equal(lines.at(-1).verdict, "passed");
+  assert.match(stderr, /loading/);
+});
+
 test("a preset also applies to parallel jobs, to the printed command for repeating a run, and to --last-failed", async (t) => {
   const outcome = `() => (process.env.MOOD === "bad" ? "failed" : "passed")`;
   const { cwd, run } = project(

@@ -159,6 +159,10 @@ test("thresholds work in a full run on metrics of checks, on percentiles, on nod
   assert.equal(judged.figures?.["p50(looks.lookMs)"], 10);
 });
 
+test("a threshold on a label that the metric lacks doesn't pass", async () => {
+  assert.equal((await outcomeOf('last(http_responses_total{code="200"}) == 0')).outcome, "inconclusive");
+});
+
 test("the thresholds check reports every violated limit, and names the node for node metrics", async () => {
   const judged = await outcomeOf("p99(looks.lookMs) <= 100ms", "last(consensus_tip_height) < 5", "own.events > 100");
   assert.equal(judged.outcome, "failed");

@@ -5,7 +5,7 @@ import { studentTail } from "../../../lib/core/statistics/student.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { compareRuns, outcomeOf, type Sample } from "../../../lib/report/comparison.ts";
 import { comparisonTables, comparisonVerdict } from "../../../lib/report/comparison-text.ts";
-import { type KeyMetric, stepsTime } from "../../../lib/report/metrics.ts";
+import { type KeyMetric, keyMetrics, stepsTime } from "../../../lib/report/metrics.ts";
 import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
 import { paper, report } from "./fixture.ts";
 
@@ -133,6 +133,31 @@ test("each plan of a matrix is compared with its own baseline, and a new plan is
     comparisonTables(comparisons),
     /^the plan changed: durationMs .*\n\nm \[nodes=9\] is not in the baseline$/m,
   );
+});
+
+test("cells of a matrix that differ in its own fields are never compared", () => {
+  const cells = (...durations: number[]) =>
+    durations.flatMap((durationMs) => runs("a", [durationMs], { ...PLAN, durationMs }));
+  for (const [before, after] of [
+    [cells(4, 6), cells(1, 2)],
+    [cells(4), cells(1, 2)],
+    [cells(4, 6), cells(1)],
+  ] as const)
+    assert.equal(outcomeOf(compareRuns(before, after, TEN)), "inconclusive");
+  assert.equal(outcomeOf(compareRuns(cells(4), cells(4, 9), TEN)), "passed");
+});
+
+test("idle time after the last stage of a load doesn't lower its throughput", () => {
+  const options = { stages: [{ forMs: 60_000, rate: 4, per: "block" }] };
+  const plan = { ...PLAN, workloads: [{ kind: "transactions", name: "transactions", options, custom: false }] };
+  const measure = (ms: number) => {
+    const judged = {
+      expectations: [{ kind: "transaction-inclusion", figures: { included: 120 } }],
+      stages: [{ stage: "drive", ms }],
+    };
+    return keyMetrics(judged as never, [], plan).find(({ id }) => id === "throughput")?.value;
+  };
+  assert.deepEqual([30_000, 60_000, 180_000].map(measure), [4, 2, 2]);
 });
 
 test("a baseline comparison names a plan that only one side ran, also in its verdict", () => {

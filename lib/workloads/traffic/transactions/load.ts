@@ -1,3 +1,4 @@
+import { sumBy } from "../../../core/statistics/sum.ts";
 import { type LimitSearch, mostProbes, samplesNeeded } from "../../../model/evidence/judgement/limit-search.ts";
 import { USUAL_SLOTS } from "../../../plan/forecast.ts";
 import type { Schedule } from "../open-loop.ts";
@@ -26,6 +27,15 @@ export function loadStages(load: Pick<TransactionsOptions, "rate" | "per" | "sta
 /** Returns the highest rate of a stage, in the stage's unit. */
 export function peakRate({ rate, to }: Pick<LoadStage, "rate" | "to">): number {
   return Math.max(rate, to);
+}
+
+/** Returns how long a load sends within a drive of this length. Its last stage may end earlier. */
+export function sendingMs(stages: readonly LoadStage[], driveMs: number): number {
+  const sending = stages.slice(0, stages.findLastIndex((stage) => peakRate(stage) > 0) + 1);
+  return Math.min(
+    driveMs,
+    sumBy(sending, ({ forMs }) => forMs),
+  );
 }
 
 export function ratePerBlock(rate: number, per: RateUnit, blockIntervalMs: number): number {
