@@ -256,6 +256,16 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
+    id: "no-rewards-is-500",
+    title: "a node that is no Blend provider answers a request for its Blend rewards with status 500",
+    expectation: "odd-requests",
+    kind: "status-5xx",
+    // Only the message tells this refusal from a failure of a provider's wallet.
+    where: { route: "GET /blend/rewards", status: 500, said: { pattern: "no Blend declaration" } },
+    confirmedIn: ["0.4.4"],
+    fixedIn: "0.5.0",
+  },
+  {
     id: "too-large-is-500",
     title: "a transaction or a message that is too large gets status 500",
     expectation: "operations",
