@@ -19,7 +19,6 @@ export interface Choice {
   readonly nodeKind: NodeKind;
   readonly profile: Plan["profile"];
   readonly seed: string;
-  readonly warnings: readonly ValidationError[];
 }
 
 export const DEFAULT_DEPLOYER = "local";
@@ -65,21 +64,23 @@ export function choose(inputs: Inputs): Choice & { readonly validationErrors: re
     const hint = `Use --backend ${DEFAULT_DEPLOYER}.`;
     validationErrors.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
   }
+  const isDefault = (settings.nodeKind ?? settings.nodeBinary ?? kindOfPrograms(inputs)) === undefined;
+  if (deployer && isDefault && nodeKindHas(wantedKind, "isEmbedded"))
+    validationErrors.push(...unusedPrograms(inputs, deployer.name));
   return {
     deployer: deployer ?? must([...registry.deployers.values()][0], "a backend"),
     nodeKind: nodeKind ?? must([...registry.nodeKinds.values()][0], "a node kind"),
     profile: profile ?? "default",
     seed,
     validationErrors,
-    warnings: nodeKindHas(wantedKind, "isEmbedded") && !settings.nodeKind ? unusedPrograms(inputs, deployerName) : [],
   };
 }
 
 const NOUNS = { seed: "seed", profile: "profile", deployer: "backend", nodeKind: "node kind" } as const;
 
 /**
- * Returns the node kind that a node binary or image implies, or the default kind. `--node-bin` always counts. Variables
- * are ignored if the backend only runs its built-in nodes.
+ * Returns the node kind that a node binary or image implies, or the default kind. `--node-bin` always counts. A variable
+ * counts only if the backend can run what it names.
  */
 function kindOfProgram({ settings, environment, registry, sources }: Inputs, backendName: string): string {
   if (settings.nodeBinary !== undefined) {
@@ -121,12 +122,12 @@ function namedPrograms({ from, values }: Environment): readonly NamedProgram[] {
   return all.filter(([, variable]) => variable !== undefined);
 }
 
-/** Warns if a variable names an image of real nodes, but the run starts embedded nodes as local processes. */
+/** Refuses to test the embedded node in place of a real node that a variable names, and that this backend can't run. */
 function unusedPrograms({ environment }: Inputs, backendName: string): ValidationError[] {
-  const [, variable] = namedPrograms(environment)[0] ?? [];
-  if (variable === undefined || !runsIn(backendName, "processes")) return [];
-  const message = `${variable} names an image, which local processes can't use, so this run tests the embedded node`;
-  const hint = "Use --backend compose, or name a program with --node-bin.";
+  const [, variable, isImage] = namedPrograms(environment)[0] ?? [];
+  if (variable === undefined) return [];
+  const message = `${variable} names ${isImage ? "an image" : "a program"} of real nodes, which the backend ${backendName} can't run`;
+  const hint = `Use --backend ${isImage ? "compose" : "local"}, or test the embedded node with --node-kind embedded.`;
   return [{ code: "NR-PLAN-NODE-KIND", path: "nodeKind", message, hint }];
 }
 

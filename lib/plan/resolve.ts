@@ -165,7 +165,7 @@ function examine(
   // Also stop if `build()` rejected parts of the plan, even without new problems, because invalid values can't be
   // hashed.
   if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
-  const warnings = [...consensus.warnings, ...choice.warnings, ...found.warnings].map((one) => sources.locate(one));
+  const warnings = [...consensus.warnings, ...found.warnings].map((one) => sources.locate(one));
   for (const [path, warning] of written.warnings ?? []) if (!sources.overrideOf(path)) warnings.push(warning);
   const resolved = {
     ...found.sound,

@@ -57,7 +57,8 @@ export const selftestCommand: CommandDetail = {
       tested,
       resolved: resolve(
         selftestPlan(tested),
-        { ...settings, seed: `${settings.drawnSeed}-${tested.name}` },
+        // The planted bugs are those of the embedded node, whichever node a variable names.
+        { ...settings, nodeKind: settings.nodeKind ?? "embedded", seed: `${settings.drawnSeed}-${tested.name}` },
         parts.registry,
       ),
     }));

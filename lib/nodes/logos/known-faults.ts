@@ -77,7 +77,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "final-stream-gap",
     where: { onGoingOnline: true },
     upstream: `${ISSUES}#3436`,
-    confirmedIn: [...AUGUST_2026, "0.4.4"],
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     // The node concatenates the final blocks in its database with the path that starts at its last final block. Both
@@ -102,6 +102,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     ],
     upstream: `${ISSUES}#3627`,
     confirmedIn: AUGUST_2026,
+    fixedIn: "0.3.0-rc.4",
   },
   {
     id: "mute-after-restart",
@@ -126,7 +127,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     // different cause.
     anyOf: [{ usualError: "no peers" }, { usualError: null }],
     upstream: "libp2p/rust-libp2p#5097",
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "f54c0c21f"],
   },
   {
     id: "deaf-after-peers-restart",
@@ -175,7 +176,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "chain-rules",
     kind: "wallet-behind",
     where: { asTipMoved: true },
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "0.4.4"],
   },
   {
     id: "included-but-pending",
@@ -271,7 +272,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "operations",
     kind: "status-5xx",
     where: { flaw: oneOf("larger-than-block", "message-too-long"), status: 500 },
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     id: "transaction-lookup",

@@ -69,7 +69,7 @@ test("planning infers the node kind from the variable or flag that sets the prog
   assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }), "nomos");
   assert.equal(kindBy({}, { nodeBinary: "target/debug/nomos-node" }), "nomos");
   assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }, { nodeBinary: "nomos-node/logos-blockchain-node" }), "logos");
-  assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }, { deployer: "sim" }), "reference");
+  assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }, { deployer: "sim", nodeKind: "embedded" }), "reference");
   assert.equal(kindBy({}, { nodeBinary: "renamed", nodeBinaryKind: "nomos" }), "nomos");
   assert.equal(kindBy({ NOMOS_BINARIES_TAR: "bundle.tar" }), "nomos");
   assert.equal(kindBy({ NOMOS_TESTNET_IMAGE: "logos-blockchain-testing:local" }, { deployer: "compose" }), "nomos");
@@ -84,9 +84,14 @@ test("planning runs a given nomos-run executable under either name of the embedd
   }
 });
 
-test("planning warns that local processes can't use the image that a variable names", () => {
-  const environment = readEnvironment({ NOMOS_TESTNET_IMAGE: "image" });
-  const { plan, warnings } = resolve(three().build(), { drawnSeed: "1", environment }, builtIn().registry);
-  assert.equal(plan.nodeKind, "reference");
-  assert.match(warnings[0]?.message ?? "", /^NOMOS_TESTNET_IMAGE names an image.*tests the embedded node$/);
+test("planning refuses to test the embedded node in place of a node that a variable names", () => {
+  const refusalBy = (env: Record<string, string>, deployer: string) =>
+    refusalOf(() =>
+      resolve(three().build(), { drawnSeed: "1", environment: readEnvironment(env), deployer }, builtIn().registry),
+    );
+  assert.match(
+    refusalBy({ NOMOS_TESTNET_IMAGE: "image" }, "local"),
+    /NOMOS_TESTNET_IMAGE names an image of real nodes/,
+  );
+  assert.match(refusalBy({ LOGOS_BLOCKCHAIN_NODE_BIN: "node" }, "sim"), /names a program .* the backend sim can't run/);
 });
