@@ -36,7 +36,7 @@ const MOST_INPUTS = 4;
 
 const USAGE = get(
   "/cryptarchia/blocks/{id}",
-  v.object({ uncle_headers: v.array(v.object({ slot: u64Schema })), transactions: transactionsSchema }),
+  v.object({ uncle_headers: v.optional(v.array(v.object({ slot: u64Schema }))), transactions: transactionsSchema }),
 );
 const LISTED = get(
   "/wallet/{pk}/balance",
@@ -271,7 +271,8 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
           ...market,
           async usage(id, options) {
             const block = await caller.find(USAGE, { id }, options);
-            if (!block) return null;
+            // A newer build may name its uncles differently. The rules that count them then aren't judged.
+            if (!block?.uncle_headers) return null;
             const costs = block.transactions.map(({ mantle_tx }) => costIn(mantle_tx.ops));
             const total = (part: "gas" | "bytes") =>
               costs.includes(null) ? null : sumBy(costs, (cost) => cost?.[part] ?? 0);
