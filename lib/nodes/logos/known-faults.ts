@@ -67,7 +67,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
       lacksOwnTx: true,
     },
     upstream: `${ISSUES}#2576`,
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "0.3.7"],
     fixedIn: AFTER_OCTOBER_2026,
   },
   {
@@ -77,7 +77,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "final-stream-gap",
     where: { onGoingOnline: true },
     upstream: `${ISSUES}#3436`,
-    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
+    confirmedIn: [...AUGUST_2026, "0.3.7", ...DECEMBER_2026],
   },
   {
     // The node concatenates the final blocks in its database with the path that starts at its last final block. Both
@@ -87,7 +87,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "test-peer",
     kind: "download-wrong",
     where: { defect: "final-repeated" },
-    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
+    confirmedIn: [...AUGUST_2026, "0.3.7", ...DECEMBER_2026],
   },
   {
     id: "uncle-after-restart",
@@ -223,7 +223,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "odd-requests",
     kind: "malformed-accepted",
     where: { route: "POST /pow/claim" },
-    confirmedIn: DECEMBER_2026,
+    confirmedIn: ["0.3.7", ...DECEMBER_2026],
   },
   {
     id: "zero-transfer",
@@ -231,7 +231,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "odd-requests",
     kind: "exit-on-request",
     where: { route: "POST /wallet/transactions/transfer-funds", field: "amount", oddity: "0" },
-    confirmedIn: [...AUGUST_2026, "0.4.4"],
+    confirmedIn: [...AUGUST_2026, "0.3.7", "0.4.4"],
     fixedIn: "0.5.0",
   },
   {
@@ -254,7 +254,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     where: { status: 500, isMalformed: false },
     anyOf: MISTAKES,
     upstream: `${ISSUES}#3336`,
-    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
+    confirmedIn: [...AUGUST_2026, "0.3.7", ...DECEMBER_2026],
   },
   {
     id: "no-rewards-is-500",
@@ -272,7 +272,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "operations",
     kind: "status-5xx",
     where: { flaw: oneOf("larger-than-block", "message-too-long"), status: 500 },
-    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
+    confirmedIn: [...AUGUST_2026, "0.3.7", ...DECEMBER_2026],
   },
   {
     id: "transaction-lookup",
@@ -290,7 +290,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "no-answer",
     // Only these two variants of the request contain an address that the node really tries to dial.
     where: { route: "POST /network/dial_peer", oddity: oneOf("as it is", "empty") },
-    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
+    confirmedIn: [...AUGUST_2026, "0.3.7", ...DECEMBER_2026],
   },
   ...RELEASE_FAULTS,
 ];

@@ -33,7 +33,7 @@ export const logosPeer: PeerRules = {
   },
   proofReason: /Ledger\(InvalidProof\)|InvalidLeaderProof|reason: InvalidProof/,
   provoked:
-    /^(?:Failed to process block|Error processing (?:(?:reconstructed|orphan downloader) block|block from proposal)|Proposal header failed the checks|Failed to reconstruct block from proposal: NoMatching|LeaderProof verification failed|Error while (?:fetching blocks|starting download|processing incoming request)|Failed to enqueue block for orphan processing)/,
+    /^(?:Failed to process block|Error processing (?:(?:reconstructed|orphan downloader) block|block from proposal)|Proposal header failed the checks|invalid proposal signature|Failed to reconstruct block from proposal: NoMatching|LeaderProof verification failed|Error while (?:fetching blocks|starting download|processing incoming request)|Failed to enqueue block for orphan processing)/,
 };
 
 /** Returns the rules for one build. */
