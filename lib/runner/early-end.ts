@@ -1,12 +1,13 @@
 import { knownFaultsFor } from "../expectations/judging/known-faults.ts";
 import { nameViolation } from "../expectations/titles.ts";
-import type { EventSink, RunEvent } from "../model/events/events.ts";
+
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
-import type { Evidence } from "../model/expectation.ts";
+
 import type { Violation } from "../model/verdict.ts";
 import { pollUnitMs } from "../plan/clock.ts";
 import { knownExpectations } from "../plan/components.ts";
 import type { Network, Run, SoughtFailure } from "./run.ts";
+import { withLogs } from "./stages/logs-so-far.ts";
 import { evidenceSoFar } from "./stages/watch-suspects.ts";
 import type { Window } from "./window.ts";
 
@@ -91,7 +92,7 @@ async function soughtFailure(
   const hasItsWay = (violation: Violation) => sought.way === undefined || nameViolation(violation)?.way === sought.way;
   const isShown = ({ kind, options }: NonNullable<typeof watched>) => {
     const soFar = evidenceSoFar(run, network);
-    const evidence = kind.observing?.readLogs ? withLogs(soFar, window, sought.expectation, signal) : soFar;
+    const evidence = kind.observing?.readLogs ? withLogs(soFar, window, [sought.expectation], signal) : soFar;
     const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
     const { outcome } = new Excuses(evidence.events).weigh(judgement, kind.dependsOnPace);
     // Ignore violations that only say that something is late. They may still resolve, and the full run might pass.
@@ -111,20 +112,6 @@ async function soughtFailure(
     looks = watched && isFinal(watched) && isShown(watched) ? looks + 1 : 0;
   }
   return sought.expectation;
-}
-
-/** Adds the events that an expectation derives from the logs so far. The run itself records those only at its end. */
-function withLogs(evidence: Evidence, window: Window, name: string, signal: AbortSignal): Evidence {
-  const all = [...evidence.events];
-  const events: EventSink = {
-    emit(type, data) {
-      const { seq = 0, t = 0 } = all.at(-1) ?? {};
-      all.push({ v: 1, seq: seq + 1, t, type, ...data } as RunEvent);
-    },
-  };
-  const planned = window.expectations.find(({ expectation }) => expectation.name === name);
-  planned?.readLogs?.(Object.assign(window.context(name, signal), { events }));
-  return { ...evidence, events: all };
 }
 
 /** Runs work with a signal that also aborts when the run ends early. That abort isn't an error. */

@@ -9,6 +9,7 @@ import type { Conducted } from "./record/judged.ts";
 import { deciding, describeError, type ReportedError, type RunReport } from "./record/run-report.ts";
 import { beginRun, type Run, type RunOptions } from "./run.ts";
 import { stageDeadlines } from "./stage-runner.ts";
+import { hasStoppedNodes } from "./stages/judge.ts";
 import { leftovers } from "./teardown/inventory.ts";
 import { leaveToGuardian } from "./teardown/part-from-guardian.ts";
 import { inVirtualTime } from "./virtual-time.ts";
@@ -203,5 +204,6 @@ function keeps({ broken, keep, recorder }: Run, verdict: Verdict): boolean {
   );
   if (broken.signal.aborted || !isPastPreflight) return false;
   if (keep === "on-success") return verdict === "passed";
-  return keep === "always" || (keep === "on-failure" && verdict !== "passed" && verdict !== "interrupted");
+  if (keep !== "on-failure") return keep === "always";
+  return verdict !== "passed" && verdict !== "interrupted" && !hasStoppedNodes(recorder.events);
 }

@@ -39,6 +39,7 @@ import { readJudgement } from "../read-judgement.ts";
 import type { Conducted, JudgedExpectation } from "../record/judged.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
+import { withLogs } from "./logs-so-far.ts";
 import { stopNodes, stopsNodes } from "./stop-nodes.ts";
 
 /**
@@ -51,12 +52,26 @@ export async function judge(run: Run, { cluster }: Network, window: Window): Pro
   const occupancy = lotteryOf(nodeKind, plan);
   const { knownFaults } = nodeKind;
   const judged = await stages.run("judge", async (signal) => {
-    if (stopsNodes(run, cluster)) await stopNodes(run, cluster, signal);
+    if (stopsNodes(run, cluster, () => passesSoFar(run, window, signal))) await stopNodes(run, cluster, signal);
     signal.throwIfAborted();
     readLogs(window, recorder, signal);
     return judgeAll(expectations, { plan, events: eventsToJudge(recorder.events), occupancy, knownFaults }, recorder);
   });
   return { ...verdictOf(judged, recorder.events), expectations: judged };
+}
+
+/** Judges the run without recording anything. */
+function passesSoFar({ nodeKind, plan, recorder }: Run, window: Window, signal: AbortSignal): boolean {
+  const names = window.expectations.map(({ expectation }) => expectation.name);
+  let { events } = recorder;
+  try {
+    ({ events } = withLogs({ events }, window, names, signal));
+  } catch {
+    // The real judgement reports a log that can't be read.
+  }
+  const facts = { plan, occupancy: lotteryOf(nodeKind, plan), knownFaults: nodeKind.knownFaults };
+  const judged = judgeAll(window.expectations, { ...facts, events: eventsToJudge(events) }, { emit: () => undefined });
+  return verdictOf(judged, events).verdict === "passed";
 }
 
 /**
@@ -111,6 +126,12 @@ export function eventsToJudge(events: readonly RunEvent[]): readonly RunEvent[] 
   const end = later.findIndex(({ type }) => type === "expectation.judged" || type === "stage.ended");
   const stops = later.slice(0, end < 0 ? undefined : end).filter(({ type }) => AFTER_THE_RUN.includes(type));
   return [...events.slice(0, start), ...stops];
+}
+
+/** Returns true if the run has stopped its nodes in order to judge their stops. */
+export function hasStoppedNodes(events: readonly RunEvent[]): boolean {
+  const start = judgeStart(events);
+  return start > 0 && events.slice(start).some(({ type }) => type === "node.stopped");
 }
 
 /** Returns the number of events up to and including the start of the judge stage; 0 if it never started. */

@@ -11,12 +11,15 @@ const BATCHES_WITHIN_MS = 10_000;
 const STOP_WITHIN_MS = 45_000;
 const END_WORK_WITHIN_MS = 30_000;
 
-/** Returns true if the run asks its nodes to stop before it is judged. */
-export function stopsNodes({ keep, plan, registry }: Run, cluster: Cluster): boolean {
-  // Don't stop the nodes if the verdict may require keeping them, or if stopping deletes pods, which would hinder the
-  // teardown.
-  if (keep !== "never" || !cluster.starts || plan.kubernetes?.outages === "pod") return false;
-  return knownExpectations(plan, registry).some(({ kind }) => kind.observing?.judgesStops);
+/**
+ * Returns true if the run asks its nodes to stop before it is judged.
+ * @param passesSoFar says whether the run passes without its last stops
+ */
+export function stopsNodes({ keep, plan, registry }: Run, cluster: Cluster, passesSoFar: () => boolean): boolean {
+  // A stop that deletes pods would hinder the teardown.
+  if (!cluster.starts || plan.kubernetes?.outages === "pod") return false;
+  if (!knownExpectations(plan, registry).some(({ kind }) => kind.observing?.judgesStops)) return false;
+  return keep === "never" || (keep === "on-failure" && passesSoFar());
 }
 
 /** Stops the running nodes, so that the events say how each of them stopped. */

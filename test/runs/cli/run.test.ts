@@ -81,6 +81,22 @@ describe("run", { concurrency: 2 }, () => {
       }),
   );
 
+  it("--keep-on-failure still judges how the nodes stop, and keeps them only after another failure", async (t) => {
+    const run = async (body: string) => {
+      const cwd = quick(t, "quick", body);
+      const { code, stdout } = await nomosRun(t, ["quick.scenario.ts", ...FAST, "--keep-on-failure"], { cwd });
+      const { runId, expectations } = readReport(latestRun(cwd));
+      t.after(() => sweepProcesses({ runId, clock: systemClock }));
+      assert.equal(code, 1, stdout);
+      const failed = expectations.filter(({ outcome }) => outcome === "failed").map(({ expectation }) => expectation);
+      return { failed, isKept: markedProcesses(runId).length > 0, offersDown: stdout.includes("nomos-run down") };
+    };
+    const crash = '.topologyWith((t) => t.nodeConfigPatch(1, { misbehave: { kind: "crash-at-stop" } }))';
+    assert.deepEqual(await run(crash), { failed: ["clean-stop"], isKept: false, offersDown: false });
+    const missing = ".expectLog({ must: /a line that no node writes/ })";
+    assert.deepEqual(await run(missing), { failed: ["logs"], isKept: true, offersDown: true });
+  });
+
   it("--keep leaves the nodes running, and ps, logs and clean work on them", async (t) => {
     const cwd = quick(t);
     const kept = await nomosRun(t, ["run", "quick.scenario.ts", ...FAST, "--keep", "--out", "elsewhere"], { cwd });
