@@ -1,7 +1,10 @@
+import { chmod } from "node:fs/promises";
 import { basename } from "node:path";
 import { CodedError, must } from "../core/errors.ts";
 import { optionError } from "../core/refusals.ts";
 import { ROOT_ARCHIVE } from "../host/docker/images/image.ts";
+import { orWriteError } from "../host/files/disk-errors.ts";
+import { makeFolder, OWNER_ONLY } from "../host/files/paths.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { providersOf } from "../model/node/chain-definition.ts";
 import { genesisOf } from "../model/node/node-kind.ts";
@@ -71,8 +74,12 @@ export async function writeNetwork(
   const { secret = [], open = [] } = Object.groupBy(contents, ({ path }) =>
     prepared.found?.proofs && basename(path) === ROOT_ARCHIVE ? "secret" : "open",
   );
-  // Containers run as another user, who must be able to read the files. The exception is a test copy of the node's
-  // executable, which only its owner may read.
+  // The folder shuts other users out. The files in it are open, because containers mount them and run as another user.
+  // A test copy of the node's executable stays closed wherever it is copied.
+  await orWriteError(
+    makeFolder(folder).then(() => chmod(folder, OWNER_ONLY)),
+    folder,
+  );
   await writeNodeFiles(folder, open, 0o644);
   await writeNodeFiles(folder, secret, 0o600);
   return prepared;

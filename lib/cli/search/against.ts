@@ -6,6 +6,7 @@ import { errorText } from "../../core/errors.ts";
 import { optionError } from "../../core/refusals.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { removeOwnFile, replaceable } from "../../host/files/own-files.ts";
+import { OWNER_ONLY } from "../../host/files/paths.ts";
 import { fingerprint } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import { nodeKindHas } from "../../model/traits.ts";
@@ -168,7 +169,7 @@ export function publishComparison(page: readonly string[], folder: string, conte
   const text = sealed(hideOwnSecrets(page));
   openJobSummary(context.env["GITHUB_STEP_SUMMARY"], notesTo(context.errors).warn)?.append(text);
   try {
-    mkdirSync(folder, { recursive: true });
+    mkdirSync(folder, { recursive: true, mode: OWNER_ONLY });
     writeFileAtomicallySync(replaceable(join(folder, PAGE), isUnedited), text);
   } catch (thrown) {
     notesTo(context.errors).warn(printable(errorText(thrown)));

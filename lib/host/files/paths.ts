@@ -58,6 +58,9 @@ export function makeFolderSync(path: string): void {
   }
 }
 
+/** The mode of a folder with results. Logs, findings and the files of nodes may hold secrets. */
+export const OWNER_ONLY = 0o700;
+
 /** Returns the file or broken link that keeps an absolute path from being a folder, if there is one. */
 export function obstacleTo(folder: string): string | undefined {
   const nearest = [folder, ...foldersAbove(folder)].find((path) => attempt(() => lstatSync(path)));

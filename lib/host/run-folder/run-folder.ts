@@ -5,7 +5,7 @@ import { systemCode } from "../../core/errors.ts";
 import { writeFileAtomically } from "../files/atomic-files.ts";
 import { attempt } from "../files/attempt.ts";
 import { orWriteError, writeError } from "../files/disk-errors.ts";
-import { makeFolder } from "../files/paths.ts";
+import { makeFolder, OWNER_ONLY } from "../files/paths.ts";
 import { checkLatest, pointLatest } from "./latest.ts";
 import { composeRunId, SUFFIX_COUNT } from "./run-id.ts";
 
@@ -47,7 +47,7 @@ export async function createRunFolder(options: { root: string; nextId: () => str
     const path = join(runs, runId);
     const logs = join(path, "logs");
     try {
-      await mkdir(path);
+      await mkdir(path, { mode: OWNER_ONLY });
       await mkdir(logs);
     } catch (error) {
       if (systemCode(error) === "EEXIST") continue;

@@ -9,6 +9,7 @@ import { logErrors } from "../../expectations/log-errors.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
+import { OWNER_ONLY } from "../../host/files/paths.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import type { Findings } from "../explore/findings.ts";
 import type { FindingsOptions } from "../explore/saved-scenarios.ts";
@@ -79,7 +80,7 @@ function writePage(entry: Entry, described: Description, symptoms: readonly Entr
   if (!best || !run) return undefined;
   const folder = join(saved, DIFFERENCES_FOLDER);
   try {
-    mkdirSync(folder, { recursive: true });
+    mkdirSync(folder, { recursive: true, mode: OWNER_ONLY });
   } catch (thrown) {
     throw writeError(folder, thrown, "file");
   }

@@ -1,4 +1,5 @@
 /** Stores the table with one line of JSON for each entry. Searches only append, so they can share it or be killed. */
+
 import { appendFileSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import * as v from "valibot";
@@ -8,6 +9,7 @@ import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
+import { OWNER_ONLY } from "../../host/files/paths.ts";
 import { type Entry, EntrySchema, type Row } from "./entries.ts";
 
 export const TABLE_FILE = "runs.ndjson";
@@ -95,7 +97,7 @@ export class TableFile {
       writeFileAtomicallySync(this.#path, `${HEADING}\n${this.#linesOf(this.#entriesIn(this.#read()))}`);
     this.#mustRewrite = false;
     try {
-      mkdirSync(dirname(this.#path), { recursive: true });
+      mkdirSync(dirname(this.#path), { recursive: true, mode: OWNER_ONLY });
       const isEmpty = !attempt(() => statSync(this.#path))?.size;
       appendFileSync(this.#path, isEmpty ? `${HEADING}\n${lines}` : lines);
     } catch (thrown) {

@@ -6,6 +6,7 @@ import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
+import { OWNER_ONLY } from "../../host/files/paths.ts";
 import { counted, duration } from "../../model/evidence/text.ts";
 import type { ClockName, Proofs } from "../../model/plan.ts";
 import { hasSteps } from "../../model/steps.ts";
@@ -233,7 +234,7 @@ export class FailureFile {
   write(document: WrittenDocument, smallest = document): void {
     const folder = dirname(this.path);
     try {
-      mkdirSync(folder, { recursive: true });
+      mkdirSync(folder, { recursive: true, mode: OWNER_ONLY });
     } catch (thrown) {
       throw writeError(folder, thrown, "file");
     }

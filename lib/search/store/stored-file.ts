@@ -9,7 +9,7 @@ import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { withFileLock } from "../../host/files/file-lock.ts";
 import { foreignError, isTaken } from "../../host/files/own-files.ts";
-import { foldersAbove } from "../../host/files/paths.ts";
+import { foldersAbove, OWNER_ONLY } from "../../host/files/paths.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 
 const pieces = v.array(v.object({ kind: v.string(), name: v.string(), options: v.object({}) }));
@@ -90,7 +90,7 @@ export class StoredFile<Content> {
   change(change: (content: Content) => void): void {
     const folder = dirname(this.#path);
     try {
-      mkdirSync(folder, { recursive: true });
+      mkdirSync(folder, { recursive: true, mode: OWNER_ONLY });
     } catch (thrown) {
       throw writeError(folder, thrown, "findings");
     }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { list } from "tar";
@@ -11,6 +11,7 @@ test("export --compose needs no Docker, and writes the files from which Compose 
   const env = { DOCKER_HOST: `unix://${join(cwd, "absent.sock")}` };
   const { code, stderr } = await nomosRun(t, ["export", scenario("smoke"), "--compose", "project"], { cwd, env });
   assert.equal(code, 0, stderr);
+  assert.equal(statSync(join(cwd, "project")).mode & 0o077, 0, "other users can't enter the export");
   const { services } = parse(readFileSync(join(cwd, "project/docker-compose.yml"), "utf8"));
   const [first, second] = [services["validator-0"], services["validator-1"]];
   assert.deepEqual([second.image, second.build], [first.image, undefined]);

@@ -54,6 +54,13 @@ test("twenty concurrent runs get separate folders, and the `latest` link points 
   assert.equal(readFileSync(join(folders[0]?.path ?? "", "run.json"), "utf8"), '{\n  "verdict": "passed"\n}\n');
 });
 
+test("other users can't enter a run folder, whatever the umask is", async (t) => {
+  const usual = process.umask(0);
+  t.after(() => process.umask(usual));
+  const { path } = await createRunFolder({ root: join(lab, "closed"), nextId: () => "one" });
+  assert.equal(statSync(path).mode & 0o777, 0o700);
+});
+
 test("a run never reuses an existing run folder", async () => {
   const root = join(lab, "taken");
   mkdirSync(join(root, "runs/one/logs"), { recursive: true });

@@ -8,6 +8,7 @@ import { writeFileAtomically } from "../../../host/files/atomic-files.ts";
 import { attempt } from "../../../host/files/attempt.ts";
 import { writeError } from "../../../host/files/disk-errors.ts";
 import { isTaken } from "../../../host/files/own-files.ts";
+import { OWNER_ONLY } from "../../../host/files/paths.ts";
 import { documentIn } from "../../../host/run-folder/regular-file.ts";
 import { DIFFERENCES_FOLDER } from "../../../search/compare/pages.ts";
 import { LEADS_FOLDER } from "../../../search/explore/leads.ts";
@@ -82,7 +83,7 @@ function contentOf(path: string): Buffer | null {
 /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
 export async function write(path: string, content: Uint8Array | string): Promise<void> {
   try {
-    mkdirSync(dirname(path), { recursive: true });
+    mkdirSync(dirname(path), { recursive: true, mode: OWNER_ONLY });
   } catch (thrown) {
     throw writeError(dirname(path), thrown, "file");
   }
