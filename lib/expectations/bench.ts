@@ -55,6 +55,8 @@ export const bench: BuiltInExpectation<typeof schema> = {
       `${options.samples} requests to ${names(options.endpoints)} of ${names(nodesOf(options, plan))}, under load and idle${limitText(options)}`,
     ],
 
+    dependsOnLoad: ({ p95Ms }) => p95Ms !== null,
+
     object({ nodes }, { topology }) {
       const known = topology.nodes.map(({ name }) => name);
       return (nodes ?? [])

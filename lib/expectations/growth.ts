@@ -6,7 +6,8 @@
  * 2. It takes the lowest use in each part, and the gain from each part to the next.
  * 3. The check fails if the total gain exceeds the slack, and every gain is above the limit or clearly larger than the
  *    one before. Files and threads have only a fixed limit.
- * 4. It is inconclusive if no process was measured for long enough.
+ * 4. It is inconclusive if no process was measured for long enough, or if a gain is above a limit that the user wrote
+ *    without being proof of a leak.
  */
 
 import * as v from "valibot";
@@ -30,12 +31,16 @@ const SAMPLE_MS = 5_000;
 const PARTS = 5;
 /** Growth counts as accelerating if each part adds this many times as much as the part before it. */
 const FASTER = 1.2;
+const USUAL_LIMITS = { maxMemoryKiBPerBlock: 64, maxDiskKiBPerBlock: Infinity };
 
 const schema = v.strictObject({
   /** A node is checked only if it has followed this many blocks without a restart. */
   minBlocks: v.optional(v.pipe(wholeFromOne, v.minValue(4 * PARTS)), 300),
-  /** The memory that a node may go on gaining with each block. */
-  maxMemoryKiBPerBlock: v.optional(notNegative, 64),
+  /**
+   * The memory that a node may go on gaining with each block; 64 if it is left out. If you set it, a higher gain never
+   * passes.
+   */
+  maxMemoryKiBPerBlock: v.optional(notNegative),
   /** The disk space that a node may go on gaining with each block; null means any, as long as the gain doesn't rise. */
   maxDiskKiBPerBlock: v.optional(v.nullable(notNegative), null),
   /**
@@ -95,7 +100,7 @@ export const growth: BuiltInExpectation<typeof schema> = {
   dependsOnPace: false,
 
   planning: {
-    describe: ({ minBlocks, maxMemoryKiBPerBlock }) => [
+    describe: ({ minBlocks, maxMemoryKiBPerBlock = USUAL_LIMITS.maxMemoryKiBPerBlock }) => [
       `over ${minBlocks} blocks or more, memory levels off at ${maxMemoryKiBPerBlock} KiB per block, and disk use per block doesn't rise`,
     ],
 
@@ -118,6 +123,8 @@ export const growth: BuiltInExpectation<typeof schema> = {
         },
       ];
     },
+
+    dependsOnLoad: (options) => MEASURES.some(({ limit }) => typeof options[limit] === "number"),
 
     whyNotAttached: ({ hasProcesses }) =>
       hasProcesses
@@ -150,8 +157,10 @@ export const growth: BuiltInExpectation<typeof schema> = {
     const gains = latest.map(({ name, gain }) => `${gain} KiB of ${name}`).join(" and ");
     const unseen = Math.round((options.slackMiB * KIB * PARTS) / (PARTS - 2) / longest);
     const limit =
-      unseen > options.maxMemoryKiBPerBlock ? `; only a longer run can fail a gain below ${unseen} KiB` : "";
-    return judgeViolations(evidence, {
+      options.maxMemoryKiBPerBlock === undefined && unseen > USUAL_LIMITS.maxMemoryKiBPerBlock
+        ? `; only a longer run can fail a gain below ${unseen} KiB`
+        : "";
+    const judged = judgeViolations(evidence, {
       facts: `${nodes} followed up to ${longest} blocks, and at last gained at most ${gains} per block${limit}`,
       figures: { blocks: longest, ...Object.fromEntries(latest.map(({ figure, gain }) => [figure, gain])) },
       violations: [
@@ -159,6 +168,8 @@ export const growth: BuiltInExpectation<typeof schema> = {
         ...long.flatMap(({ node, samples }) => leaksOf(node, samples)),
       ],
     });
+    const [doubt] = trends.flatMap((trend) => (violationOf(trend, options) ? [] : (doubtAbout(trend, options) ?? [])));
+    return doubt && judged.outcome === "passed" ? { ...judged, outcome: "inconclusive", summary: doubt } : judged;
   },
 
   results: {
@@ -222,11 +233,21 @@ function trendOf(node: string, samples: readonly Sample[], measure: Measure): Tr
 
 function violationOf({ node, measure, blocks, atMs, gains, totalMiB }: Trend, options: Options): Violation | null {
   if (totalMiB <= options.slackMiB) return null;
-  const limit = options[measure.limit] ?? Infinity;
+  const limit = options[measure.limit] ?? USUAL_LIMITS[measure.limit];
   const speedsUp = gains.every((gain, i) => gain > FASTER * (gains[i - 1] ?? 0));
   if (!speedsUp && !gains.every((gain) => gain > limit)) return null;
   const how = speedsUp ? "faster and faster" : `without levelling off at ${limit} KiB per block`;
   const text = `the ${measure.name} of ${node} grew ${how}: by ${gains.map((gain) => gain.toFixed(0)).join(", then ")} KiB per block, over ${blocks} blocks`;
   const kind = `${measure.name}-${speedsUp ? "grows-faster" : "keeps-growing"}`;
   return { kind, text, node, atMs, fields: { blocks, kiBPerBlock: Math.round(gains.at(-1) ?? 0) } };
+}
+
+/** Describes a gain above a limit that the user wrote. It may still be a cache that fills, or noise. */
+function doubtAbout({ node, measure, blocks, gains, totalMiB }: Trend, options: Options): string | null {
+  const limit = options[measure.limit] ?? Infinity;
+  const gain = Math.min(gains.at(-1) ?? 0, sum(gains) / gains.length);
+  if (gain <= limit) return null;
+  const needed = Math.ceil(blocks * Math.max(2, (FASTER * options.slackMiB) / totalMiB));
+  const excess = `the ${measure.name} of ${node} grew by ${gain.toFixed(0)} KiB per block, and at most ${limit} are allowed`;
+  return `${excess}; a run of about ${needed} blocks would tell a leak from a cache that fills`;
 }

@@ -50,6 +50,8 @@ export const resources: BuiltInExpectation<typeof schema> = {
       return [{ code: "NR-PLAN-VALUE", path: "options", message: "resources has no limits", hint }];
     },
 
+    dependsOnLoad: () => true,
+
     whyNotAttached: ({ hasProcesses }) =>
       hasProcesses
         ? null

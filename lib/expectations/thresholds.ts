@@ -18,7 +18,7 @@ import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
 import type { Detail, Metric, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-import { demandsLoad } from "./judging/demands-load.ts";
+
 import { inWindow, listed, summarise, worstOutcome } from "./judging/judgements.ts";
 import { comparisonMargins } from "./judging/margins.ts";
 import {
@@ -124,7 +124,7 @@ export function createThresholds(
 
       formerly: { minSamples: 1 },
       isMachineTime: ({ limits }, path) => !scalesWithSlots(limits, Number(path.split(".")[1]), factories),
-      judgesThroughput: ({ limits }) => limits.some(demandsLoad),
+      dependsOnLoad: () => true,
     },
 
     observing: {

@@ -102,6 +102,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
       return hopelessLimits(limits, place, plan, forecast);
     },
     formerly: { minSamples: 1 },
+    dependsOnLoad: (limits) => limitTexts(limits).length > 0,
   },
 
   judge: inWindow(judge),

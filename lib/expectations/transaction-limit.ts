@@ -79,7 +79,7 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
       return [{ code: "NR-PLAN-EXPECTATION", path: "options.atLeast", message, hint }];
     },
 
-    judgesThroughput: () => true,
+    dependsOnLoad: () => true,
   },
 
   judge: inWindow(judge),

@@ -61,7 +61,7 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
       ];
     },
 
-    judgesThroughput: () => true,
+    dependsOnLoad: () => true,
   },
 
   judge: inWindow(judge),

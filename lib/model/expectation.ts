@@ -169,10 +169,10 @@ interface Planning<Options> {
    */
   pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
   /**
-   * Returns true if the check judges the network's throughput. The planner then never lowers the planned load to suit
-   * slow nodes.
+   * Returns true if the user wrote a limit that a lighter load could meet more easily, or miss. The planned load is
+   * then never lowered to suit the nodes.
    */
-  judgesThroughput?(options: Options): boolean;
+  dependsOnLoad?(options: Options): boolean;
 }
 
 /** The parts of a check that record evidence while the nodes run, and that lengthen or shorten the run. */

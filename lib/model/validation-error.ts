@@ -36,7 +36,7 @@ export interface Fit {
   readonly onlyImplied?: true;
   /** The reason to show for the change, if the message of its validation error isn't suitable. */
   readonly reason?: string;
-  /** Set if the change alters the load. Such a change isn't allowed in a scenario that judges throughput. */
+  /** Set if the change lightens or replaces the load. It isn't allowed if a limit of the scenario depends on the load. */
   readonly changesLoad?: true;
   /** For a change to several fields: the old value to show, and the function that makes the change. */
   readonly rewrite?: { readonly from: Json; apply(plan: Plan): Plan };

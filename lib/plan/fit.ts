@@ -54,8 +54,8 @@ function fittable(
   const writtenOptions = document.expectations.flatMap(({ name, options }) =>
     Object.keys(options).map((option) => `expectations.${name}.options.${option}`),
   );
-  const judgesThroughput = () =>
-    knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options));
+  const dependsOnLoad = () =>
+    knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.dependsOnLoad?.(options));
   const isAllowed = ({ path, onlyDefault, onlyImplied, changesLoad }: Fit) => {
     // On an existing network, never adjust consensus or duration. Its chain can't be changed, and may be so slow that a
     // longer run would take hours.
@@ -64,7 +64,7 @@ function fittable(
     if (onlyImplied) return !sources.isSet(path);
     if (onlyDefault) return hasOwnPace(nodeKind) && !sources.isSet(path) && !writtenOptions.includes(path);
     // A flag or a variable is given for this particular run, so its value is never adjusted.
-    return sources.overrideOf(path) === undefined && !(changesLoad && judgesThroughput());
+    return sources.overrideOf(path) === undefined && !(changesLoad && dependsOnLoad());
   };
   return validationErrors.filter(({ fits }) => fits?.every(isAllowed));
 }

@@ -50,10 +50,10 @@ export async function fitToProofs(run: Run, network: Network): Promise<void> {
   });
   if (share >= 1) return;
   const reason = `a proof takes ${duration(ms)}, so the planned load needs more than half of ${of}`;
-  // As in planning, a rate isn't lowered if a flag set it, or if the scenario judges throughput.
+  // As in planning, a rate isn't lowered if a flag set it, or if a limit depends on it.
   const isMeant =
     run.isStrict ||
-    knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.judgesThroughput?.(options)) ||
+    knownExpectations(plan, registry).some(({ kind, options }) => kind.planning?.dependsOnLoad?.(options)) ||
     loads.some(({ component }) => sources.overrideOf(ratePath(component)) !== undefined);
   if (isMeant) {
     const text = `${reason}. Busy provers delay the nodes' own blocks; they carry ${metric(100 * share)} % of this load`;

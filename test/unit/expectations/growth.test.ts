@@ -44,6 +44,17 @@ test("the growth check fails if each block takes more disk space than the last, 
   assert.deepEqual(judged(flat, steady, 400, { maxDiskKiBPerBlock: 500 }).kinds, ["disk-keeps-growing"]);
 });
 
+test("a gain above a limit that the user wrote doesn't pass, even while it is within the slack", () => {
+  const slow: Curve = (height) => 100 + height * 0.4;
+  const written = { maxMemoryKiBPerBlock: 64 };
+  const { outcome, summary } = judged(slow, steady, 400, written);
+  assert.equal(outcome, "inconclusive");
+  const needed = Number(/grew by 4\d\d KiB per block, .* a run of about (\d+) blocks/.exec(summary)?.[1]);
+  assert.equal(judged(slow, steady, needed, written).outcome, "failed");
+  assert.equal(judged((height) => slow(Math.min(height, 200)), steady, 400, written).outcome, "passed");
+  assert.equal(judged(slow, steady).outcome, "passed");
+});
+
 test("the growth check can't decide a short run, and plan refuses a duration that is too short for it", () => {
   assert.equal(judged(steady, steady, 100).outcome, "inconclusive");
   const short = scenario("short")

@@ -94,16 +94,24 @@ test("planning lowers only those rates of a multi-stage traffic schedule that ar
   );
 });
 
-test("planning refuses too high a load instead of lowering it if the scenario judges throughput", () => {
-  const load = () =>
+test("planning adds wallets for a load, but never lowers a load that a written limit depends on", () => {
+  const load = (wallets: number) =>
     star()
-      .wallets(50)
+      .wallets(wallets)
       .transactionsWith((txs) => txs.rate(10).users(20));
-  assert.deepEqual(refusedCodes(load().expect("transaction-throughput", { atLeast: 9 }), {}), ["NR-PLAN-TX-RATE"]);
-  assert.deepEqual(refusedCodes(load().expectThreshold("transaction-inclusion.included >= 900"), {}), [
-    "NR-PLAN-TX-RATE",
-  ]);
-  assert.deepEqual(refusedCodes(load().expectThreshold("transaction-inclusion.includedPercent >= 99"), {}), []);
+  const limits: ((made: ReturnType<typeof load>) => ReturnType<typeof load>)[] = [
+    (made) => made.expect("transaction-throughput", { atLeast: 5 }),
+    (made) => made.expect("transaction-inclusion", { p50: "8s" }),
+    (made) => made.expect("resources", { maxResidentMiB: 500 }),
+    (made) => made.expect("bench", { p95: "50ms" }),
+    (made) => made.expectThreshold("transaction-inclusion.included >= 900"),
+    (made) => made.expectThreshold("transaction-inclusion.includedPercent >= 99"),
+  ];
+  assert.deepEqual(refusedCodes(load(20), {}), []);
+  for (const limit of limits) {
+    assert.deepEqual(refusedCodes(limit(load(20)), {}), ["NR-PLAN-TX-RATE"], String(limit));
+    assert.deepEqual(changes(limit(load(50)), {}), { "transactions.users": [20, 30] }, String(limit));
+  }
 });
 
 test("planning never adjusts a value that a flag has set", () => {

@@ -26,7 +26,7 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
     if (channels !== null && channels < needed) {
       const message = `${wanted} ${need} ${needed} channels, not ${channels}: each waits until its last message is in a block`;
       const hint = `Use channels(${needed}), or remove channels(...) to get as many as the rate needs.`;
-      const fits = [{ path: "options.channels", to: needed, changesLoad: true } as const];
+      const fits = [{ path: "options.channels", to: needed }];
       found.push({ code: "NR-PLAN-TX-RATE", path: "options.channels", message, hint, fits });
     }
     const payable = nodeKind.chain?.keptWallets?.(plan).messages ?? Number.POSITIVE_INFINITY;

@@ -97,7 +97,7 @@ export function rateFits(
 ): readonly Fit[] | null {
   // Add wallets only if the load has no groups, because more wallets would change each group's share of the load.
   if (users !== null && users < wallets && groups.length === 0) {
-    return [{ path: "options.users", to: Math.min(wallets, carried.users), changesLoad: true }];
+    return [{ path: "options.users", to: Math.min(wallets, carried.users) }];
   }
   const to = floored(carried.rate);
   if (to === 0) return null;
