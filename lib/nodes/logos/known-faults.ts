@@ -127,7 +127,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     // different cause.
     anyOf: [{ usualError: "no peers" }, { usualError: null }],
     upstream: "libp2p/rust-libp2p#5097",
-    confirmedIn: [...AUGUST_2026, "f54c0c21f"],
+    confirmedIn: [...AUGUST_2026, "0.4.4", "f54c0c21f"],
   },
   {
     id: "deaf-after-peers-restart",
