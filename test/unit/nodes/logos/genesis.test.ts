@@ -7,6 +7,7 @@ import { publicKeyOf } from "../../../../lib/model/chain/keys.ts";
 import { fromLittleEndian } from "../../../../lib/model/chain/scalars.ts";
 import { genesisId } from "../../../../lib/nodes/logos/files/genesis.ts";
 import { AUGUST_2026 } from "../../../../lib/nodes/logos/generations/v0.2/dialects.ts";
+import { MASTER, V0_5_0_RC_1 } from "../../../../lib/nodes/logos/generations/v0.5/dialects.ts";
 import { zkKey } from "../../../../lib/nodes/logos/keys.ts";
 import { peerId } from "../../../../lib/nodes/real/keys.ts";
 import type { JsonNote } from "../../../../lib/nodes/real/transaction.ts";
@@ -36,6 +37,13 @@ test("nomos-run computes the same genesis id for the public network as release 0
   const root = "b9a5cface3548cc248e40a0a4633c46c6f6298d01b916465baf84808c95f069b";
   const id = "6e82a56ced487ec9ef2442c8734465704d184719b499f03213138993535fb8d7";
   assert.equal(genesisId({ isVersioned: false }, root), id);
+});
+
+test("the genesis id of 0.5.0-rc.1 covers the header's version, and that of master the schedule's fingerprint", () => {
+  const order = { chain: "nomos-run", startS: 1_800_000_000, notes: [], providers: [], minStake: 1, pool: 0 };
+  // `doctor` has confirmed both layouts against running nodes.
+  assert.equal(V0_5_0_RC_1.genesis(order).id, "9436d7ae32ce9da6662d896de84feadadda508470a2be27108c3c2b186f53d86");
+  assert.equal(MASTER.genesis(order).id, "e53fbddb0a5c827e745840c070b42bb96035b22e3d793850918e9d4bec142903");
 });
 
 /** The deployment file from a successful run of three real nodes. */

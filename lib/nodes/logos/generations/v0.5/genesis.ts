@@ -19,7 +19,7 @@ import { appended, rootOf } from "./tree.ts";
 export interface Form {
   /** The prefix of the hash that gives a message's id. */
   readonly messageDomain: string;
-  /** True if a header has two bytes that stand for the schedule of eras. */
+  /** True if a header has two bytes that stand for the schedule of eras. Otherwise it begins with a version. */
   readonly hasFingerprint: boolean;
 }
 
@@ -78,9 +78,11 @@ export function genesisBlock({ messageDomain, hasFingerprint }: Form, order: Gen
   const ops = [parameters, notes, ...declarations];
   const tx = idOfTransaction({ fork_digest: ZERO_ID }, ops);
   const body_root = domainHash("BODY_ROOT_V1", Uint8Array.of(0), hexToBytes(tx));
-  const [start, reward] = [new Uint8Array(32 + 8 + (hasFingerprint ? 2 : 0)), new Uint8Array(32 + 8 + 32)];
+  const parentAndSlot = new Uint8Array(32 + 8);
+  const start = hasFingerprint ? [parentAndSlot, new Uint8Array(2)] : [Uint8Array.of(1), parentAndSlot];
+  const reward = new Uint8Array(32 + 8 + 32);
   return {
-    id: domainHash("BLOCK_ID_V1", concatBytes(start, hexToBytes(body_root), reward)),
+    id: domainHash("BLOCK_ID_V1", ...start, hexToBytes(body_root), reward),
     tx,
     root: body_root,
     document: {
