@@ -3,6 +3,7 @@
 import { counted, names } from "../../model/evidence/text.ts";
 import type { Shard } from "../../suites/shard.ts";
 import { families } from "../generate/families.ts";
+import { LONG_THEMES } from "../generate/themes/opening.ts";
 
 /** The themes that no trial has judged. */
 export interface Untried {
@@ -100,4 +101,9 @@ export function untriedText({ themes, neededMs }: Untried): string {
   const which = names([...themes.slice(0, MAX_NAMED), ...more]);
   const advice = neededMs === undefined ? "" : `; the first round needs about --budget ${neededMs / MINUTE_MS}m`;
   return `no trial judged ${which}${advice}`;
+}
+
+/** Returns true if themes that every search must judge are among these. The slow ones need a large budget. */
+export function lacksShortThemes(themes: readonly string[]): boolean {
+  return themes.some((theme) => !LONG_THEMES.flat().includes(theme));
 }

@@ -22,7 +22,7 @@ import { stepsInWords } from "../triage/steps-in-words.ts";
 import { leastRate, type Rate } from "../trial.ts";
 import type { Exploration } from "./exploring.ts";
 import type { Findings } from "./findings.ts";
-import { type Untried, untriedText } from "./first-round.ts";
+import { lacksShortThemes, type Untried, untriedText } from "./first-round.ts";
 import { type Group, messageOf, namesakesOf } from "./group.ts";
 import type { Shrunk } from "./shrinking.ts";
 import { verdictOf } from "./verdict.ts";
@@ -135,12 +135,15 @@ export function exploreResult(search: Exploration) {
   const { operations, avoided, corpus } = search.guide;
   const kept = corpus.trials.length + search.queue.table.rows.filter(({ signals }) => signals).length;
   const untried = untriedBy(search, verdict.verdict);
+  // Another shard may have tried a theme that this one missed by chance, so `summary` judges those.
+  const isCutShort =
+    untried && lacksShortThemes(untried.themes) && (shard.count === 1 || untried.neededMs !== undefined);
   const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
     Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
   return {
     v: 1,
     name: space.base.name,
-    ...verdict,
+    verdict: verdict.verdict === "passed" && isCutShort ? "inconclusive" : verdict.verdict,
     why: verdict.why + openLeadsText(leads) + (untried ? `; ${untriedText(untried)}` : ""),
     ...(untried && { untried }),
     seed,

@@ -20,7 +20,7 @@ import type { Shard } from "../../suites/shard.ts";
 import { absentShards, smallCount } from "../../suites/shard-record.ts";
 import { comparedVerdict, entriesOf, joinOutcomes, OutcomeSchema } from "../compare/outcome.ts";
 import { comparisonPage } from "../compare/text.ts";
-import { untriedText } from "../explore/first-round.ts";
+import { lacksShortThemes, untriedText } from "../explore/first-round.ts";
 import { joinLines } from "../explore/lines.ts";
 import type { ExploreResult } from "../explore/results.ts";
 import { gapsOf } from "../explore/verdict.ts";
@@ -338,5 +338,6 @@ function verdictOf(
     return { verdict: "inconclusive", why: `no trial reached ${names(never)}${openLeadsText(leads)}` };
   const missed = [...new Set(shards.flatMap(({ untried }) => untried?.themes ?? []))].filter((name) => !themes[name]);
   const leftOut = missed.length > 0 ? `; ${untriedText({ themes: missed })}` : "";
-  return { verdict, why: `no failure in ${counted(trials, "trial")}${openLeadsText(leads)}${leftOut}` };
+  const why = `no failure in ${counted(trials, "trial")}${openLeadsText(leads)}${leftOut}`;
+  return { verdict: lacksShortThemes(missed) ? "inconclusive" : verdict, why };
 }

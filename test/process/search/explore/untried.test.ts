@@ -4,6 +4,7 @@ import { scenario } from "../../../../lib/index.ts";
 import { Exploration, type ExploreOptions } from "../../../../lib/search/explore/exploring.ts";
 import { exploreResult } from "../../../../lib/search/explore/results.ts";
 import { badTime, restarts } from "../../../../lib/search/generate/themes/basic.ts";
+import { longChain } from "../../../../lib/search/generate/themes/long-chain.ts";
 import { placed } from "../../../../lib/search/generate/themes/opening.ts";
 import { openSearch } from "../../../support/search-session.ts";
 
@@ -26,6 +27,15 @@ async function lineOf(t: TestContext, more: Partial<ExploreOptions>, themes = [r
 test("a simulated search names the themes that it had no time to try, unless --trials ended the search", async (t) => {
   assert.equal((await lineOf(t, {})).line(), "no failure in 1 trial; no trial judged bad-time");
   assert.equal((await lineOf(t, { trials: 1 })).line(), "no failure in 1 trial");
+});
+
+test("a search whose budget left a short theme untried is inconclusive", async (t) => {
+  const verdictOf = async (...given: [Partial<ExploreOptions>, Parameters<typeof lineOf>[2]?]) =>
+    exploreResult((await lineOf(t, ...given)).search).verdict;
+  assert.equal(await verdictOf({}), "inconclusive");
+  assert.equal(await verdictOf({}, [restarts, badTime].map(placed)), "inconclusive");
+  assert.equal(await verdictOf({}, [restarts, longChain]), "passed");
+  assert.equal(await verdictOf({ trials: 1 }), "passed");
 });
 
 test("a search that the user interrupts doesn't suggest a larger time budget", async (t) => {

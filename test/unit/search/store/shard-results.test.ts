@@ -27,7 +27,7 @@ test("the summary of a comparison is inconclusive if no shard has reached a requ
   assert.equal(joinSearches([path], folder)[0]?.why, "nothing new so far, but no trial reached a deep fork");
 });
 
-test("the summary of a plain search names the themes that the budget of its shards left out", (t) => {
+test("the summary of a plain search is inconclusive if the budget of its shards left a theme out", (t) => {
   const folder = scratch(t);
   const paths = [1, 2].map((index) => {
     const path = join(folder, `search-${index}.json`);
@@ -36,7 +36,8 @@ test("the summary of a plain search names the themes that the budget of its shar
     writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(STORED, "utf8")), ...own }));
     return path;
   });
-  assert.equal(joinSearches(paths, folder)[0]?.why, "no failure in 2 trials; no trial judged blend");
+  const { verdict, why } = joinSearches(paths, folder)[0] ?? {};
+  assert.deepEqual([verdict, why], ["inconclusive", "no failure in 2 trials; no trial judged blend"]);
 });
 
 test("the summary of shards counts a finding that was merged into another finding of the same check", (t) => {
