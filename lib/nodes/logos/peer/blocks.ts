@@ -53,14 +53,14 @@ interface Format {
 
 const LAST_FIELDS = ["root", "proof", "entropy", "key", "voucher"] as const;
 /** With private notes, a header has no key, and the commitment of the leader's reward stands in place of the voucher. */
-const UNSIGNED_FIELDS = ["parent", "root", "proof", "entropy", "voucher", "reward"] as const;
+const UNSIGNED_FIELDS = ["root", "proof", "entropy", "voucher", "reward"] as const;
 /** The formats of August 2026, of releases 0.3, 0.4 and 0.5.0-rc.1, and of master. A block shows which one its build has. */
 const FORMATS: readonly Format[] = [
   { fields: ["version", "parent", "slot", ...LAST_FIELDS], encoding: "bincode" },
   { fields: ["slot", "parent", ...LAST_FIELDS], encoding: "bincode" },
   { fields: ["slot", "parent", ...LAST_FIELDS], encoding: "canonical" },
-  { fields: ["slot", ...UNSIGNED_FIELDS], encoding: "canonical" },
-  { fields: ["slot", "fingerprint", ...UNSIGNED_FIELDS], encoding: "canonical" },
+  { fields: ["version", "parent", "slot", ...UNSIGNED_FIELDS], encoding: "canonical" },
+  { fields: ["slot", "fingerprint", "parent", ...UNSIGNED_FIELDS], encoding: "canonical" },
 ];
 
 export const isSigned = ({ fields }: Format) => fields.includes("key");

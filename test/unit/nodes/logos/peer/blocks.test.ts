@@ -53,6 +53,13 @@ test("the test peer computes the ids and roots of a real node's blocks, and writ
   assert.equal(logosPeer.offerOf(of031).gossip, of04.bytes);
 });
 
+test("the test peer computes the block id of release 0.5.0-rc.1 that the node's specification gives", () => {
+  const [parent, root] = ["11".repeat(32), "7883dfd36fe2e06d807dd7146405349f94170533f0cb2ff79a93878e010f50c2"];
+  const leadership = "22".repeat(128) + "5555".padEnd(64, "0") + "4444".padEnd(64, "0") + "6666".padEnd(16, "0");
+  const bytes = `01${parent}${"2a".padEnd(16, "0")}${root}${leadership}000000`;
+  assert.ok(readBlock({ id: "8caa2c2bd19da15ae8a9d38c7155491c60418671ad076b2225b74bb9304f45dd", bytes }));
+});
+
 test("the test peer passes on the transactions of a canonical block, although they have no lengths", () => {
   const bytes = `${of04.bytes.slice(0, -132)}0200abcdef${of04.bytes.slice(-128)}`;
   assert.deepEqual(logosPeer.offerOf({ ...of04, bytes }), { id: of04.id, download: bytes });
