@@ -102,10 +102,12 @@ export function openShell(given: ShellOptions): OpenShell {
     $: $(settings) as unknown as Shell,
     lend: (work) =>
       within(async () => {
-        const before = { folder: process.cwd(), env: { ...process.env } };
+        // oxlint-disable-next-line no-restricted-properties -- restores what the user's code changes, and reads no setting
+        const { env: shared } = process;
+        const before = { folder: process.cwd(), env: { ...shared } };
         // Keep the zx settings that the user's file has made, and its changes to `process.env`.
         Object.assign($, settings, {
-          env: $.env === process.env ? $.env : { ...$.env },
+          env: $.env === shared ? $.env : { ...$.env },
           cwd: $.cwd ?? folder,
           shell: typeof $.shell === "string" ? $.shell : shell,
           prefix: $.prefix ?? prefix,
@@ -118,8 +120,8 @@ export function openShell(given: ShellOptions): OpenShell {
           // Undo what zx's `cd` and `$.env` change for the whole process. Otherwise the next task's result would depend
           // on whether this one ran or was up to date.
           if (attempt(() => process.cwd()) !== before.folder) process.chdir(before.folder);
-          for (const name of Object.keys(process.env)) if (!(name in before.env)) delete process.env[name];
-          Object.assign(process.env, before.env);
+          for (const name of Object.keys(shared)) if (!(name in before.env)) delete shared[name];
+          Object.assign(shared, before.env);
         }
       }),
   };

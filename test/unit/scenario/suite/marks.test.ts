@@ -81,7 +81,8 @@ test("a test's unmet requirement is reported with what it needs and what is avai
 test("a test that needs eras or open notes is skipped once the build has turned out to lack them", () => {
   const [marks, logos] = [marksOf(network().needs("eras", "open-notes")), choice({ nodeKind: "logos" })];
   assert.equal(waitsForBuild(marks, factsOf(logos)), true);
-  assert.equal(missingNeeds(marks, logos, { lacks: ["open-notes"] }), undefined);
+  assert.equal(missingNeeds(marks, logos, { lacks: ["private-notes"] }), undefined);
+  assert.match(missingNeeds(marks, logos, { lacks: ["open-notes"] }) ?? "", /^it needs notes that anyone can read/);
   assert.equal(missingNeeds(marks, logos, { lacks: ["eras"] }), "it needs eras, but this build has none");
   assert.equal(missingNeeds(marks, choice({})), "it needs eras, but the nodes are embedded");
 });

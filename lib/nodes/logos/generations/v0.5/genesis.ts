@@ -1,6 +1,6 @@
 /** The genesis of private notes. Its first message has the chain's parameters, and its second one all notes. */
 import * as v from "valibot";
-import { bytesToHex, concatBytes, hexToBytes } from "../../../../core/bytes.ts";
+import { bytesToHex, hexToBytes } from "../../../../core/bytes.ts";
 import { decode } from "../../../../model/chain/binary.ts";
 import { Writer } from "../../../../model/chain/encoding.ts";
 import { ZERO_ID } from "../../../../model/chain/types.ts";
