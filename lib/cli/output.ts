@@ -90,9 +90,10 @@ function isDevice(descriptor: number): boolean {
 let undiverted: NodeJS.WriteStream["write"] | undefined;
 let isDiverting = false;
 
-function writeOwn(name: StreamName, text: string | Uint8Array, done?: () => void): void {
+/** Writes to a stream itself, also while the prints of the user's code are diverted from it. */
+export function writeOwn(name: StreamName, text: string | Uint8Array, done?: () => void): boolean {
   const stream = process[name];
-  Reflect.apply((name === "stdout" && undiverted) || stream.write, stream, [text, done]);
+  return Reflect.apply((name === "stdout" && undiverted) || stream.write, stream, [text, done]);
 }
 
 /** Sends what the user's code prints to standard error, while a program reads standard output. */

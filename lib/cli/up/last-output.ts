@@ -11,6 +11,7 @@ import { pause } from "../../core/wait.ts";
 import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
+import { writeOwn } from "../output.ts";
 
 const KEPT_BYTES = 16_384;
 const KEPT_LINES = 20;
@@ -29,11 +30,11 @@ export class LastOutput {
   #isCut = false;
 
   constructor() {
-    const output = this.#copyTo(process.stdout);
+    const output = this.#copyTo("stdout");
     const [first, second] = [fstatSync(1), fstatSync(2)];
     // Share one pipe if both outputs go to the same place, because two pipes would reorder the lines.
     const isOnePlace = output !== 1 && first.dev === second.dev && first.ino === second.ino;
-    this.stdio = [output, isOnePlace ? output : this.#copyTo(process.stderr)];
+    this.stdio = [output, isOnePlace ? output : this.#copyTo("stderr")];
   }
 
   /** Returns the last lines, once the command's processes have ended. */
@@ -54,7 +55,8 @@ export class LastOutput {
   }
 
   /** Uses a named pipe. Node's own pipes are sockets, on which a script's `> /dev/stderr` fails. */
-  #copyTo(stream: NodeJS.WriteStream & { readonly fd: number }): number {
+  #copyTo(name: "stdout" | "stderr"): number {
+    const stream = process[name];
     const mkfifo = findTool("mkfifo", { PATH: "/usr/bin:/bin" });
     if (isatty(stream.fd) || mkfifo === null || process.versions["deno"]) return stream.fd;
     using folder = temporaryFolder("nomos-run-output-");
@@ -66,8 +68,11 @@ export class LastOutput {
       const all = Buffer.concat([this.#kept, chunk]);
       this.#isCut ||= all.length > KEPT_BYTES;
       this.#kept = all.subarray(-KEPT_BYTES);
+      if (writeOwn(name, chunk)) return;
+      reader.pause();
+      stream.once("drain", () => reader.resume());
     });
-    reader.pipe(stream, { end: false });
+
     // Close the pipe if our own output breaks, so that the command gets SIGPIPE as if it wrote there directly.
     stream.once("error", () => reader.destroy());
     this.#readers.push(reader);
