@@ -6,7 +6,7 @@ import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { SLOW } from "../../support/marks.ts";
-import { EXECUTABLE, scratch } from "../../support/program.ts";
+import { EXECUTABLE, nomosRun, scratch } from "../../support/program.ts";
 
 const LONG = `import { scenario } from "nomos-run";
 export default scenario("long").topologyWith((t) => t.networkStar().validators(1500)).withRunDuration("90s").build();
@@ -14,11 +14,15 @@ export default scenario("long").topologyWith((t) => t.networkStar().validators(1
 /** A size that makes the output larger than a pipe's buffer. */
 const MUCH = 128 * 1024;
 
-/** Starts a command in a folder with the scenario `long`. */
-function startIn(t: TestContext, scenario: string, [command = "", ...args]: readonly string[]): ChildProcess {
+function folderWith(t: TestContext, scenario: string): string {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "long.scenario.ts"), scenario);
-  const child = spawn(command, args, { cwd, stdio: ["pipe", "pipe", "inherit"] });
+  return cwd;
+}
+
+/** Starts a command in a folder with the scenario `long`. */
+function startIn(t: TestContext, scenario: string, [command = "", ...args]: readonly string[]): ChildProcess {
+  const child = spawn(command, args, { cwd: folderWith(t, scenario), stdio: ["pipe", "pipe", "inherit"] });
   t.after(() => child.kill("SIGKILL"));
   return child;
 }
@@ -61,9 +65,16 @@ test("a slow reader gets all output even if another program has made the pipe no
   assert.equal((await ended)[0], 0);
 });
 
-test("a slow reader receives a scenario's own output before the plan", SLOW, async (t) => {
-  const child = startIn(t, `process.stdout.write(" ".repeat(${MUCH + 1}));\n${LONG}`, [EXECUTABLE, ...PLAN]);
-  const text = await readSlowly(child);
-  assert.equal(text.indexOf("{"), MUCH + 1);
-  assertWhole(text);
-});
+test(
+  "a slow reader receives a scenario's own output before the plan, but not before a JSON document",
+  SLOW,
+  async (t) => {
+    const printing = `process.stdout.write(" ".repeat(${MUCH + 1}));\n${LONG}`;
+    const text = await readSlowly(startIn(t, printing, [EXECUTABLE, "plan", "long.scenario.ts"]));
+    assert.equal(text.indexOf("long on "), MUCH + 1);
+    assert.match(text, /\ncapabilities of /);
+    const { stdout } = await nomosRun(t, PLAN, { cwd: folderWith(t, printing) });
+    assert.equal(stdout.indexOf("{"), 0);
+    assertWhole(stdout);
+  },
+);

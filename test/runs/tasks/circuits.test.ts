@@ -184,8 +184,8 @@ test("setup-circuits keeps the old circuits if the disk is full", {
     release("v0.3.1", "one");
     const first = await run("dir=circuits-disk/circuits");
     assert.equal(first.code, 0, first.stderr);
-    release("v0.3.2", Array.from({ length: 60_000 }, (_, i) => (i * i) % 9973).join(""));
-    const full = await run("dir=circuits-disk/circuits", "version=v0.3.2");
+    const large = release("v0.3.2", Array.from({ length: 60_000 }, (_, i) => (i * i) % 9973).join(""));
+    const full = await run("dir=circuits-disk/circuits", "version=v0.3.2", `sha256=${digestOf(large)}`);
     assert.equal(full.code, 3);
     assert.match(full.stderr, /NR-HOST-DISK-FULL: the disk is full/);
     assert.match(full.stderr, /or choose another path if the task has an option for it/);
