@@ -5,6 +5,7 @@ import { scenario } from "nomos-run";
  * is an interval. The run fails if the limit is below 5.
  */
 export default scenario("find-limit")
+  .skip("these nodes build the transactions themselves", { nodeKind: "logos" })
   .topologyWith((t) => t.networkStar().validators(3).executors(0))
   .wallets(150)
   .transactionsWith((txs) =>

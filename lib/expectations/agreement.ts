@@ -171,6 +171,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
   }),
 
   results: {
+    toJudge: "let the run go on until two nodes have final blocks",
     figures: () => ["naturalConflict", "nodes", "highestFinal", "lowestFinal", "firstConflict"],
     topics: ["lost-blocks"],
   },

@@ -38,6 +38,7 @@ export const chainRules = standingCheck<typeof schema>({
   },
 
   results: {
+    toJudge: "let a node run until it reports its chain",
     figures: () => ["reports", "answers", "streamed", "prices", "estimates", "dials"],
   },
 });

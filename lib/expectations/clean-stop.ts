@@ -68,6 +68,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   },
 
   results: {
+    toJudge: "let the run stop its nodes",
     hasKnownFaults: true,
     figures: () => ["stops", "slowestMs"],
     kindsOfViolation: kindsBy(),
@@ -104,7 +105,9 @@ function findViolations(stop: Stop, atEnd: boolean, withinMs: number | null, may
   const isExplained = panics.length > 0 && signal === null;
   if (outcome === "crashed" && !isExplained) {
     const text = `ended with ${signal ?? `exit code ${code}`} after ${request}`;
-    return [...panics, found("crash-at-stop", text, { code, signal })];
+    const [first] = panicsOf(stop);
+    const after = first && { afterPanic: first.message };
+    return [...panics, found("crash-at-stop", text, { code, signal, ...after })];
   }
   const late = { lateSinceMs: t - ms };
   if (outcome === "killed") {

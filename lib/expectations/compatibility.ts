@@ -1,7 +1,8 @@
 /**
  * Decides whether the programs of a run can work together:
  *
- * 1. After each change of program, the node must stay up, show its chain, and still have its last final block.
+ * 1. After each change of program, the node must stay up, show its chain, and load its last final block from its
+ *    own disk.
  * 2. No program may miss more than `maxMissed` consecutive blocks of another program, unless the scenario expects
  *    forks. Nor may it get most of that program's blocks with transactions later than that program's own nodes do.
  *    Once it has accepted a block, misses after a quick restart are left to the checks `propagation` and `agreement`,
@@ -38,6 +39,7 @@ import { hasSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
+import { eventsByType, loadOf } from "./chain-rules/facts.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -47,6 +49,9 @@ const KIND = "compatibility";
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 /** A node gets this long to show its stored chain. */
 export const LOAD_MS = 30_000;
+
+/** The time that a node gets to store a block, if the run has recorded none for its kind. */
+const STORING_MS = 2_000;
 
 /** A busy node can miss messages for this long. */
 const BUSY_MS = 30_000;
@@ -101,6 +106,7 @@ export const compatibility: BuiltInExpectation<typeof schema> = {
   judge: inWindow(judge),
 
   results: {
+    toJudge: "upgrade a node, or run both programs side by side",
     figures: () => ["changes", "accepted", "missed"],
   },
 };
@@ -165,7 +171,7 @@ function failedStart(change: ProgramChange, window: Window): Defect | null {
   return { t, nodes: [node], text: `${node} never showed its chain after ${changeText(change)}` };
 }
 
-/** Checks that the node's last final block before the change is in the last chain that the new program showed. */
+/** Checks that the new program started with the node's last final block, and still has it in the end. */
 function lostFinalBlock(
   change: ProgramChange,
   events: readonly RunEvent[],
@@ -179,10 +185,20 @@ function lostFinalBlock(
   const final = before && blocks.get(before.lib);
   if (!final || !after) return null;
   if (foldWipes(events).some((wipe) => wipe.node === node && wipe.to >= before.t && wipe.from <= t)) return null;
+  const all = eventsByType(events);
   const lost = (why: string) => {
     const text = `${node} lost its final block at height ${final.height} in ${changeText(change)}: ${why}`;
     return { t, nodes: [node], text };
   };
+  // The peers may give a node its chain back before it is first asked. Only its log shows the loss then.
+  const loaded = loadOf({ all }, change)?.height ?? views[0]?.height ?? 0;
+  const storedBy = Math.min(shown.to, t) - (all("chain.protocol")[0]?.storesWithinMs ?? STORING_MS);
+  const stored = shown.views.findLast((view) => view.t <= storedBy)?.libHeight ?? 0;
+  // The kind of node reports a wipe if the new release is known not to read the old one's database.
+  const isRenewed = all("node.wiped").some(
+    (wipe) => wipe.node === node && wipe.seq > before.seq && wipe.seq < after.seq,
+  );
+  if (loaded < stored && !isRenewed) return { ...lost(`it started with a chain of height ${loaded}`), isCertain: true };
   if (after.height < final.height) {
     return hadTimeToLoad(change, window) ? lost(`its chain ends at height ${after.height}`) : null;
   }

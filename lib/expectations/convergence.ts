@@ -145,6 +145,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   }),
 
   results: {
+    toJudge: "use at least two nodes",
     figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
     metricBrokenBy: { "not-converged": "slowestMs", "node-fell-behind": "longestLagMs" },
     margins: marginsOf([

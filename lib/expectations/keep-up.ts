@@ -112,6 +112,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   ),
 
   results: {
+    toJudge: "let two connected nodes run for some blocks",
     figures: () => ["nodes", "behind", "longestLagMs"],
     topics: ["stalls"],
     kindsOfViolation: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? NODE_BEHIND : "standstill"]),

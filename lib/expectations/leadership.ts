@@ -78,6 +78,9 @@ export const leadership = standingCheck<typeof schema>({
   },
 
   results: {
+    toJudge: "run for more blocks, so that each node with stake can lead",
+    isPartial: ({ figures }, { topology }) =>
+      Number(figures["leaders"]) < topology.nodes.length - (topology.sharedStake ? 2 : 0),
     figures: () => ["leaders", "blocks"],
     kindsOfViolation: ({ violations = [] }) => [
       ...new Set(

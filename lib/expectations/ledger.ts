@@ -40,6 +40,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   judge,
 
   results: {
+    toJudge: "leave a node running at the end",
     hasKnownFaults: true,
     figures: () => METRICS,
     kindsOfViolation: kindsBy("problem"),

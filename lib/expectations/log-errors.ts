@@ -117,6 +117,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
   },
 
   results: {
+    toJudge: "run nodes whose logs the backend can read",
     hasKnownFaults: true,
     figures: () => ["lines", "errors", "groups", "unusualGroups", "panics"],
     kindsOfViolation: ({ violations = [] }) => [

@@ -54,6 +54,7 @@ export const createPromptness = (
   judge: inWindow((evidence, window) => judge(evidence, window, others)),
 
   results: {
+    toJudge: "leave the network calm for some blocks",
     figures: () => ["blocks", "emptySlots"],
     kindsOfViolation: kindsBy(),
   },

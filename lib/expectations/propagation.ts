@@ -88,6 +88,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
   judge: inWindow(judge),
 
   results: {
+    toJudge: "let two connected nodes run for some blocks",
     hasKnownFaults: true,
     figures: () => [
       ...["blocks", "blocksLost", "arrivalP50Ms", "arrivalP95Ms", "arrivalMaxMs"],

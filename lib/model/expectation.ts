@@ -232,4 +232,11 @@ interface Results<Options> {
    * then still counts the run.
    */
   testedLess?(judgement: Judgement): boolean;
+  /**
+   * Says what the user can do if the check was not judged. Every check that can stay "not judged" needs this, because
+   * the planner records only for these checks that the user named them.
+   */
+  readonly toJudge?: string;
+  /** Returns true if a pass covers only a part of the rule, which isn't enough for a check that the user named. */
+  isPartial?(judgement: Judgement, plan: Plan): boolean;
 }

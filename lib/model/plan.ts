@@ -137,6 +137,8 @@ const component = v.object({
   metrics: v.optional(v.array(v.string())),
   /** True if the scenario file defines it. Then it can only be created again from that file. */
   custom: v.boolean(),
+  /** Set if the user named a default check that could otherwise stay "not judged". */
+  requested: v.optional(v.literal(true)),
 });
 export type PlannedComponent = v.InferOutput<typeof component>;
 

@@ -36,8 +36,8 @@ export interface Judgement {
   /** The main causes of a failure, each in one short sentence. The terminal shows them in place of the findings. */
   readonly causes?: readonly string[] | undefined;
   /**
-   * Set this if the check had nothing to examine, and give the reason in `summary`. Such a check has the outcome
-   * `passed`, so that the verdict doesn't change, but reports show it as "not judged".
+   * Set this if the check had nothing to examine, and give the reason in `summary`. Return it with the outcome
+   * `passed`. Reports show a default check as "not judged", and a check that the user asked for becomes inconclusive.
    */
   readonly notJudged?: true | undefined;
   /** The number of cases that each rule of the check has examined, by the rule's name. */

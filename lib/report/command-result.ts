@@ -5,7 +5,7 @@ import { type Verdict, worstVerdict } from "../model/verdict.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 import { countsAs, type MarkedEnd } from "../scenario/suite/outcome.ts";
 import type { Skipped, Test } from "../scenario/suite/test.ts";
-import { type Comparison, outcomeOf } from "./comparison.ts";
+import { type Comparison, judgeComparisons } from "./comparison.ts";
 import type { Caveats } from "./remarks.ts";
 
 /** The settings that distinguish a run from the other runs of the same command. */
@@ -92,7 +92,7 @@ export function commandResult(given: Pick<Work, "ended" | "planned"> & Partial<W
   const verdict = worstVerdict([
     verdictOfRuns(work),
     ...searches.map((search) => search.verdict),
-    comparisons.length > 0 ? outcomeOf(comparisons) : "passed",
+    comparisons.length > 0 ? judgeComparisons(comparisons).verdict : "passed",
   ]);
   return { ...work, verdict };
 }

@@ -1,6 +1,15 @@
 import { few } from "../expectations/diagnosis/words.ts";
 import { counted } from "../model/evidence/text.ts";
-import { type Change, type Comparison, FEWEST_RUNS, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
+import type { Unmet } from "../model/request.ts";
+import {
+  type Change,
+  type Comparison,
+  FEWEST_RUNS,
+  hasOtherClock,
+  isOneSided,
+  judgeComparisons,
+  newlyFails,
+} from "./comparison.ts";
 import { cellOf } from "./differences.ts";
 import { valueText } from "./metrics.ts";
 import { printable } from "./printable.ts";
@@ -15,8 +24,6 @@ export function percentText(percent: number | null, tolerance: number | null = n
   const shown = size < 10 || Math.abs(size - (tolerance ?? 0)) < 1 ? Number(size.toFixed(1)) : Math.round(size);
   return `${shown === 0 ? "" : percent > 0 ? "+" : "-"}${shown} %`;
 }
-
-const hasOtherClock = ({ plan }: Comparison) => plan.some(({ path }) => path === "clock");
 
 function noteOf({ outcome, tolerance }: Change, comparison: Comparison): string {
   if (outcome === "regressed") return `regressed: tolerance ${tolerance} %`;
@@ -82,21 +89,31 @@ export function comparisonTables(comparisons: readonly Comparison[]): string {
   return tables.join("\n");
 }
 
-export const NOTHING_COMPARED = "no figure that has a tolerance is known on both sides";
+/** Returns why comparisons are inconclusive. The list is empty if they aren't. */
+export function doubtsOf(comparisons: readonly Comparison[]): string[] {
+  const { verdict, why } = judgeComparisons(comparisons);
+  return comparisons.length > 0 && verdict === "inconclusive" ? [why] : [];
+}
 
 /** Renders the verdict of comparisons that have a tolerance. */
-export function comparisonVerdict(comparisons: readonly Comparison[], screen: Omit<Screen, "write">): string {
+export function comparisonVerdict(
+  comparisons: readonly Comparison[],
+  screen: Omit<Screen, "write">,
+  others: readonly Unmet[] = [],
+): string {
   const paint = paintFor(screen);
   const line = (style: "red" | "green" | "yellow", word: string, text: string) =>
     `${wrap(`${word} ${printable(text)}`, screen.columns(), "").replace(word, paint(["bold", style], word))}\n`;
-  const outcome = outcomeOf(comparisons);
-  if (outcome === "inconclusive") return line("yellow", "NOT COMPARED", `because ${NOTHING_COMPARED}`);
+  const { verdict, why } = judgeComparisons(comparisons, others);
+  if (verdict === "inconclusive") return line("yellow", "INCONCLUSIVE", `because ${why}`);
   const changes = comparisons.flatMap((comparison) => comparison.changes);
-  if (outcome === "passed") {
-    const isNoisy = changes.some(({ outcome, tolerance }) => outcome === "noise" && tolerance !== null);
-    const text = isNoisy ? "that stands out from the noise; more seeds would tell more" : "beyond the tolerance";
-    const open = comparisons.filter((one) => isOneSided(one) || hasOtherClock(one)).map(({ title }) => title);
-    return line("green", "NO REGRESSION", open.length === 0 ? text : `${text}; not compared: ${few(open)}`);
+  if (verdict === "passed") {
+    const open = comparisons.filter(isOneSided).map(({ title }) => title);
+    return line(
+      "green",
+      "NO REGRESSION",
+      `beyond the tolerance${open.length === 0 ? "" : `; not compared: ${few(open)}`}`,
+    );
   }
   const isUntested = changes.some((one) => one.outcome === "regressed" && one.chance === null && one.after !== null);
   const advice = `Fewer than ${FEWEST_RUNS} runs can't tell a regression from noise; use --repeat 5 on both sides.\n`;

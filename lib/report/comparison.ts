@@ -3,6 +3,7 @@
 import { getOrMake } from "../core/get-or-make.ts";
 import { meanOf, squaresOf, studentTail } from "../core/statistics/student.ts";
 import type { Plan } from "../model/plan.ts";
+import { applyRequest, type Ending, type Unmet } from "../model/request.ts";
 import { hasSteps } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
 import { areAlike, mostAlike, sharedLevels, type TestIdentity } from "../scenario/suite/identity.ts";
@@ -24,8 +25,8 @@ interface RecordedTest extends TestIdentity {
   readonly digest: string | null;
 }
 
-/** The percentage by which each metric may get worse. A metric without a tolerance is shown, but not judged. */
-export type Tolerances = Readonly<Partial<Record<KeyMetric["id"], number>>>;
+/** The percentage by which each metric may get worse. `others` is for the metrics that the user didn't name. A metric without a tolerance is shown, but not judged. */
+export type Tolerances = Readonly<Partial<Record<KeyMetric["id"] | "others", number>>>;
 
 /**
  * The change of one metric. `before` and `after` are averages over the runs of each side, or null if no run has the
@@ -39,6 +40,8 @@ export interface Change extends Pick<KeyMetric, "id" | "name" | "unit" | "better
   readonly tolerance: number | null;
   /** The probability that chance alone makes a change this large. Null if there are too few runs to tell. */
   readonly chance: number | null;
+  /** Set if the metric is worse than its tolerance allows, but may be noise: about this many runs on each side would decide. */
+  readonly runsToDecide?: number | undefined;
   /**
    * `noise` is a change that chance can explain. `worse` is a decline in a metric without a tolerance. `neutral` is
    * neither better nor worse.
@@ -56,6 +59,8 @@ export interface Comparison {
   /** The number of failed runs on each side. */
   readonly failed: { readonly before: number; readonly after: number };
   readonly changes: readonly Change[];
+  /** The metrics that have a tolerance of their own, but that the baseline's runs lack. */
+  readonly lacking?: readonly string[] | undefined;
 }
 
 /** The significance level: a change counts only if its p-value is below this. */
@@ -88,16 +93,21 @@ export function compareRuns(before: readonly Sample[], after: readonly Sample[],
     const baseline = matches[i];
     const [old, runs] = [baseline?.runs ?? [], group.runs];
     const figures = new Map([...old, ...runs].flatMap((run) => run.figures.map((metric) => [metric.id, metric])));
+    const isKnown = (id: string) => old.some((run) => run.figures.some((one) => one.id === id));
+    const lacking = Object.keys(tolerances).filter((id) => id !== "others" && !isKnown(id));
     return {
       title: titleOf(group, groups),
       runs: { before: old.map(({ runId }) => runId), after: runs.map(({ runId }) => runId) },
       plan: baseline ? documentDifferences(baseline.plan, group.plan) : [],
       failed: { before: failed(old), after: failed(runs) },
       changes: [...(baseline ? figures.values() : [])].map((one) => {
-        const change = changeOf(one, old, runs, tolerances[one.id] ?? null);
+        const change = changeOf(one, old, runs, tolerances[one.id] ?? tolerances.others ?? null);
         const isNeutral = baseline && !hasDirection(one.id, baseline.plan, group.plan);
-        return isNeutral ? { ...change, tolerance: null, chance: null, outcome: "neutral" as const } : change;
+        return isNeutral
+          ? { ...change, tolerance: null, chance: null, runsToDecide: undefined, outcome: "neutral" as const }
+          : change;
       }),
+      ...(lacking.length > 0 && { lacking }),
     };
   });
   return [...compared, ...gone];
@@ -126,11 +136,41 @@ export function newlyFails({ runs, failed }: Comparison): boolean {
   return runs.before.length > 0 && failed.before === 0 && failed.after > 0;
 }
 
-/** Returns `inconclusive` if no metric with a tolerance could be compared. */
-export function outcomeOf(comparisons: readonly Comparison[]): "passed" | "failed" | "inconclusive" {
-  const changes = comparisons.flatMap((comparison) => comparison.changes);
-  if (comparisons.some(newlyFails) || changes.some(({ outcome }) => outcome === "regressed")) return "failed";
-  return changes.some(({ tolerance, outcome }) => tolerance !== null && outcome !== "new") ? "passed" : "inconclusive";
+export function hasOtherClock({ plan }: Comparison): boolean {
+  return plan.some(({ path }) => path === "clock");
+}
+
+/** Returns the verdict of comparisons with tolerances. Only an inconclusive one has a reason. */
+export function judgeComparisons(comparisons: readonly Comparison[], others: readonly Unmet[] = []): Ending {
+  const hasRegressed = (one: Comparison) =>
+    newlyFails(one) || one.changes.some(({ outcome }) => outcome === "regressed");
+  const found = { verdict: comparisons.some(hasRegressed) ? "failed" : "passed", why: "" } as const;
+  return applyRequest(found, [...unmetTolerances(comparisons), ...others]);
+}
+
+function unmetTolerances(comparisons: readonly Comparison[]): Unmet[] {
+  const paired = comparisons.filter((one) => !isOneSided(one));
+  if (!paired.some(({ changes }) => changes.some(({ tolerance, outcome }) => tolerance !== null && outcome !== "new")))
+    return [{ why: "no figure that has a tolerance is known on both sides" }];
+  const lacking = (paired[0]?.lacking ?? []).filter((id) => paired.every((one) => one.lacking?.includes(id)));
+  return [
+    ...paired.flatMap(({ title, changes }) =>
+      changes
+        .filter(({ runsToDecide }) => runsToDecide !== undefined)
+        .map(({ name, tolerance, runsToDecide }) => ({
+          why: `${title}: ${name} is more than ${tolerance} % worse, which may be noise`,
+          remedy: `--repeat ${runsToDecide} on both sides would probably decide`,
+        })),
+    ),
+    ...lacking.map((id) => ({
+      why: `${id} has a tolerance, but no run of the baseline has measured it`,
+      remedy: "compare a scenario that has this figure",
+    })),
+    ...paired.filter(hasOtherClock).map(({ title }) => ({
+      why: `${title} ran on another clock than its baseline`,
+      remedy: "use the same --clock",
+    })),
+  ];
 }
 
 /**
@@ -254,7 +294,19 @@ function changeOf(
   const isWithin = tolerance !== null && percent !== null && Math.abs(percent) <= tolerance;
   const isNoise = chance !== null && chance >= NOISE_CHANCE;
   const outcome = isWithin ? "tolerated" : isNoise ? "noise" : isWorse ? worse : "better";
-  return { ...known, percent, chance, outcome };
+  const isOpen = outcome === "noise" && isWorse && tolerance !== null;
+  return { ...known, percent, chance, outcome, ...(isOpen && { runsToDecide: runsToDecide(a, b, LEAST_NOISE[id]) }) };
+}
+
+/** The estimate of {@link runsToDecide} ends at this multiple of the runs. */
+const MOST_REPEATS = 64;
+
+/** Returns how many runs on each side would show a change, if the further runs were like these. */
+function runsToDecide(before: readonly Value[], after: readonly Value[], leastNoise: number): number {
+  let times = 2;
+  const repeated = (values: readonly Value[]) => Array.from({ length: times }, () => values).flat();
+  while (times < MOST_REPEATS && chanceOf(repeated(before), repeated(after), leastNoise) >= NOISE_CHANCE) times++;
+  return times * Math.max(before.length, after.length);
 }
 
 /**

@@ -5,8 +5,8 @@ import type { Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 import { markedEnd, markedText } from "../scenario/suite/outcome.ts";
 import { type CommandResult, countRuns, type Unfinished } from "./command-result.ts";
-import { type Comparison, isOneSided, outcomeOf } from "./comparison.ts";
-import { changeRows, NOTHING_COMPARED, oneSidedText, regressionsOf } from "./comparison-text.ts";
+import { type Comparison, isOneSided } from "./comparison.ts";
+import { changeRows, doubtsOf, oneSidedText, regressionsOf } from "./comparison-text.ts";
 import { printable, printableLines } from "./printable.ts";
 import { remarksOf, remarkText } from "./remarks.ts";
 import { type CallReporter, type Reporter, type RunHeader, SILENT } from "./reporter.ts";
@@ -105,7 +105,6 @@ export function createGithubReporter(
 function commandFindings({ absent, error, comparisons, searches, leftOut, skipped }: CommandResult) {
   const finding = (kind: Annotation["kind"] | null, title: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : [{ kind, title, text: lines.join("\n") }];
-  const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
   return [
     ...finding(
       "error",
@@ -113,7 +112,7 @@ function commandFindings({ absent, error, comparisons, searches, leftOut, skippe
       absent.map((shard) => `${shard} is missing`),
     ),
     ...finding("error", "The command broke off", error ? [`${error.code}: ${error.message}`] : []),
-    ...finding("warning", "baseline", isOpen ? [NOTHING_COMPARED] : []),
+    ...finding("warning", "baseline", doubtsOf(comparisons)),
     ...comparisons.flatMap((one) => finding("error", `${one.title}: regressed`, regressionsOf(one))),
     ...searches.flatMap(({ name, verdict, why, failures }) => {
       const kind = verdict === "passed" ? null : verdict === "inconclusive" ? "warning" : "error";

@@ -6,8 +6,8 @@ import type { RunReport } from "../runner/record/run-report.ts";
 import { markedEnd, markedText } from "../scenario/suite/outcome.ts";
 import type { Skipped } from "../scenario/suite/test.ts";
 import { type CommandResult, labelled, type Unfinished } from "./command-result.ts";
-import { type Comparison, isOneSided, newlyFails, outcomeOf } from "./comparison.ts";
-import { changeSentence, NOTHING_COMPARED, oneSidedText, regressionsOf } from "./comparison-text.ts";
+import { type Comparison, isOneSided, newlyFails } from "./comparison.ts";
+import { changeSentence, doubtsOf, oneSidedText, regressionsOf } from "./comparison-text.ts";
 import { remarksOf, remarkText } from "./remarks.ts";
 import { type CallReporter, type RunHeader, SILENT } from "./reporter.ts";
 import { type Site, type WatchedRun, watchRun } from "./watched-run.ts";
@@ -143,12 +143,16 @@ function commandSuites(result: CommandResult): Suite[] {
 
 /** Returns a suite for each plan that was compared, with a case for each metric that has a tolerance. */
 function baselineSuites(comparisons: readonly Comparison[]): Suite[] {
-  const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
   const suites = comparisons.flatMap((comparison) => {
     const cases = comparison.changes
       .filter(({ tolerance }) => tolerance !== null)
       .map((change) => {
-        const type = change.outcome === "regressed" ? "failed" : change.outcome === "new" ? "not judged" : "passed";
+        const type =
+          change.outcome === "regressed"
+            ? "failed"
+            : change.outcome === "new" || change.runsToDecide
+              ? "not judged"
+              : "passed";
         return plainCase(change.name, type, changeSentence(change));
       });
     if (newlyFails(comparison)) cases.push(plainCase("verdicts", "failed", regressionsOf(comparison)[0]));
@@ -156,7 +160,10 @@ function baselineSuites(comparisons: readonly Comparison[]): Suite[] {
     return plainSuite(`${comparison.title} against the baseline`, cases);
   });
   return [
-    ...plainSuite("baseline", isOpen ? [plainCase("comparison", "inconclusive", NOTHING_COMPARED)] : []),
+    ...plainSuite(
+      "baseline",
+      doubtsOf(comparisons).map((why) => plainCase("comparison", "inconclusive", why)),
+    ),
     ...suites,
   ];
 }

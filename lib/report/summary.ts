@@ -5,8 +5,8 @@ import { nodesText } from "../plan/topology/check-program.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 import { markedEnd, type State, stateOf } from "../scenario/suite/outcome.ts";
 import { type CommandResult, countRuns, type Ended, fieldsText, verdictOfRuns } from "./command-result.ts";
-import { outcomeOf } from "./comparison.ts";
-import { comparisonTables, comparisonVerdict, regressionsOf } from "./comparison-text.ts";
+import { judgeComparisons } from "./comparison.ts";
+import { comparisonTables, comparisonVerdict, doubtsOf, regressionsOf } from "./comparison-text.ts";
 import { printable } from "./printable.ts";
 import { caveatsOf } from "./remarks.ts";
 import { STYLES } from "./result-lines.ts";
@@ -71,7 +71,7 @@ export function resultText(
     ...(shown.lists
       ? [{ text: table + countsText(result, screen, shown.lists === "counts"), verdict: verdictOfRuns(result) }]
       : []),
-    ...(comparisons.length > 0 ? [{ text: compared(), verdict: outcomeOf(comparisons) }] : []),
+    ...(comparisons.length > 0 ? [{ text: compared(), verdict: judgeComparisons(comparisons).verdict }] : []),
     ...searches.map((search, i) => ({ text: shown.searches?.[i] ?? "", verdict: search.verdict })),
   ];
   const word = paintFor(screen)(["bold", STYLES[verdict]], verdict.toUpperCase());
@@ -148,11 +148,10 @@ function runCounts({ ended, planned, absent, unfinished, stoppedBy, skipped, rep
 export function tally(result: CommandResult): string {
   const { comparisons, searches } = result;
   const regressed = comparisons.filter((comparison) => regressionsOf(comparison).length > 0).length;
-  const isOpen = comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive";
   return [
     ...runCounts(result),
     ...(regressed > 0 ? [`${counted(regressed, "plan")} regressed`] : []),
-    ...(isOpen ? ["nothing compared with the baseline"] : []),
+    ...(doubtsOf(comparisons).length > 0 ? ["the comparison with the baseline is inconclusive"] : []),
     ...searches.map(({ name, verdict }) => `search ${printable(name)}: ${verdict}`),
   ].join(", ");
 }

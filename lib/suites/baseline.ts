@@ -5,7 +5,7 @@ import { few } from "../expectations/diagnosis/words.ts";
 import { readEventsSoFar } from "../host/run-folder/event-file.ts";
 import { counted } from "../model/evidence/text.ts";
 import { withProofs } from "../plan/proofs.ts";
-import { type Comparison, compareRuns, outcomeOf, type Sample, type Tolerances } from "../report/comparison.ts";
+import { type Comparison, compareRuns, judgeComparisons, type Sample, type Tolerances } from "../report/comparison.ts";
 import { keyMetrics, stepsTime } from "../report/metrics.ts";
 import { printable } from "../report/printable.ts";
 import { readReport } from "../runner/record/run-report.ts";
@@ -131,8 +131,9 @@ export function baselineOf(
       );
     },
     fallenShort(runs, comparisons) {
-      const outcome = outcomeOf(comparisons);
-      const short = outcome === "passed" ? [] : comparisons.filter((one) => outcomeOf([one]) === outcome);
+      const { verdict } = judgeComparisons(comparisons);
+      const short =
+        verdict === "passed" ? [] : comparisons.filter((one) => judgeComparisons([one]).verdict === verdict);
       const ids = new Set(short.flatMap((one) => one.runs.after));
       return ids.size === 0 ? [] : runs.filter(({ folder }) => ids.has(readReport(folder)?.runId ?? ""));
     },

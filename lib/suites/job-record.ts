@@ -28,6 +28,7 @@ const change = v.object({
   percent: metric,
   tolerance: metric,
   chance: metric,
+  runsToDecide: v.optional(v.number()),
   outcome: v.picklist(["regressed", "worse", "noise", "tolerated", "same", "better", "new", "neutral"]),
 });
 const difference = v.pipe(
@@ -40,6 +41,7 @@ const comparison: v.GenericSchema<unknown, Comparison> = v.object({
   plan: v.array(difference),
   failed: sides(v.number()),
   changes: v.array(change),
+  lacking: v.optional(v.array(v.string())),
 });
 
 const skippedTest: v.GenericSchema<unknown, Skipped> = v.object({

@@ -174,6 +174,17 @@ test("nodes that discard their state in an upgrade are reported as having lost f
   assert.equal(compatibilityOf(run).outcome, "failed");
 });
 
+test("a node that discards its state in a rolling upgrade fails, although its peers give it the chain again", async () => {
+  const run = await upgraded({}, two(), {
+    begin: (cluster) => cluster.onEnd(({ node }) => cluster.network.wipe(node)),
+  });
+  assert.match(
+    compatibilityOf(run).summary,
+    /^validator-0 lost its final block .*: it started with a chain of height 0$/,
+  );
+  assert.equal(run.report.verdict, "failed");
+});
+
 test("an upgrade doesn't count if the backend finds the node running an unexpected executable", async () => {
   const run = await upgraded({ targets: "validator-1" }, two(), {
     begin(cluster) {

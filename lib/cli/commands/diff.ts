@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { codedErrorOf } from "../../host/files/attempt.ts";
 import { counted, few } from "../../model/evidence/text.ts";
 import { countRuns } from "../../report/command-result.ts";
-import { compareRuns, outcomeOf } from "../../report/comparison.ts";
+import { compareRuns, judgeComparisons } from "../../report/comparison.ts";
 import { changeRows, comparisonTables, comparisonVerdict } from "../../report/comparison-text.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { samplesOf } from "../../suites/baseline.ts";
@@ -10,7 +10,7 @@ import { joinFolders } from "../../suites/joined-folders.ts";
 import { detailsOf, detailsText } from "../../suites/recorded/run-differences.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import type { CliContext } from "../context.ts";
-import { EXIT } from "../exit-codes.ts";
+import { verdictExit } from "../exit-codes.ts";
 import { notes, notesTo } from "../notes.ts";
 import { OUT_OPTION } from "../recorded/run-places.ts";
 import { findSide, readTolerances } from "../running/baseline-flags.ts";
@@ -33,23 +33,24 @@ export const diffCommand: CommandDetail = {
       before.isRun && after.isRun ? detailsOf(before.folders[0] ?? "", after.folders[0] ?? "") : undefined;
     const [old, judged] = [samplesOf(before, notes.warn), samplesOf(after, notes.warn)];
     const comparisons = compareRuns(old, judged, tolerances ?? {});
-    const ofJudged = tolerances && outcomeOf(comparisons);
     // Unfinished runs prevent a pass, because the change that is being measured may have broken them.
-    const broken = ofJudged === "passed" ? after.folders.length - judged.length : 0;
-    const lacking = ofJudged === "passed" && broken === 0 && !after.isRun ? lackingIn(second, first, context) : [];
-    const outcome = broken > 0 || lacking.length > 0 ? "inconclusive" : ofJudged;
+    const broken = after.folders.length - judged.length;
+    const mayPass = tolerances && broken === 0 && judgeComparisons(comparisons).verdict === "passed";
+    const lacking = mayPass && !after.isRun ? lackingIn(second, first, context) : [];
+    const unmet = [
+      ...(broken > 0 ? [{ why: `${counted(broken, "run")} of ${second} broke off` }] : []),
+      ...(lacking.length > 0 ? [{ why: `${second} lacks ${few(lacking)}` }] : []),
+    ];
+    const outcome = tolerances && judgeComparisons(comparisons, unmet).verdict;
     if (args.has("json")) {
       const { reports: _, ...documents } = details ?? {};
       output.write(`${printableJson({ v: 1, ...documents, comparisons, outcome }, 2)}\n`);
     } else {
       const rows = comparisons.flatMap(changeRows);
       output.write(details ? detailsText(details, rows) : comparisonTables(comparisons) || "no run was judged\n");
-      if (broken > 0)
-        output.write(`\nINCONCLUSIVE because ${counted(broken, "run")} of ${printable(second)} broke off\n`);
-      else if (lacking.length > 0) output.write(`\nINCONCLUSIVE because ${printable(second)} lacks ${few(lacking)}\n`);
-      else if (tolerances) output.write(`\n${comparisonVerdict(comparisons, output)}`);
+      if (tolerances) output.write(`\n${comparisonVerdict(comparisons, output, unmet)}`);
     }
-    return EXIT[outcome ?? "passed"];
+    return verdictExit(outcome ?? "passed", null);
   },
 };
 

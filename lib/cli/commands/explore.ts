@@ -11,6 +11,7 @@ import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
 import type { SetField, Settings } from "../../plan/inputs.ts";
 import { problemLine } from "../../plan/problem.ts";
+import { isRequested } from "../../plan/request.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import { RefusedPlan } from "../../plan/written.ts";
@@ -24,6 +25,7 @@ import { buildMark, calmNetwork, limitsOfBuild } from "../../search/explore/subj
 import { documentOf, withFaults } from "../../search/generate/document.ts";
 import { spaceOf } from "../../search/generate/space.ts";
 import { carriedThemes } from "../../search/generate/themes/carried.ts";
+import { unchangedJob } from "../../search/generate/unchanged.ts";
 import { hasForeignCoverage, Memory } from "../../search/store/memory.ts";
 import { forgetShardResult, outdateShardResult, writeShardResult } from "../../search/store/shard-results.ts";
 import { checkWritable } from "../../search/store/stored-file.ts";
@@ -57,7 +59,7 @@ import {
   searchResult,
   withBugPages,
 } from "../search/against.ts";
-import { searchClock } from "../search/clock.ts";
+import { hasRealNodes, searchClock } from "../search/clock.ts";
 import { panelOf, serveSearch } from "../search/live.ts";
 import { searchOutput } from "../search/output.ts";
 import { followHistory, GrowingPage } from "../search/page.ts";
@@ -224,6 +226,11 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const hasTimeForRealProofs = proofs === "dev" && budgetMs >= REAL_PROOFS_FROM_MS && budgetMs < Infinity;
   const withRealProofs = hasTimeForRealProofs ? spaceFor(await pacedWith({ proofs: "real" })) : undefined;
 
+  const isAltered = hasRealNodes(plan) && (clock !== "real" || proofs === "dev");
+  const unchanged =
+    isAltered && shard.index === 1 ? unchangedJob(space.base, setting.planner, proofs === "dev") : undefined;
+  const requested = loaded ? plan.expectations.filter((check) => isRequested(check, registry.expectations)) : [];
+
   await using session = new Session(common, args, context, pace);
   // The workers of a Kubernetes Job write line counts to their own disks, where this process can't read them.
   const tools = { env: context.env, signal: session.interrupts.second };
@@ -238,6 +245,8 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
     setting,
     space,
     withRealProofs,
+    unchanged,
+    checks: requested.map(({ name }) => name),
     jobs,
     trials,
     shard,

@@ -19,10 +19,6 @@ const METRICS: readonly KeyMetric["id"][] = ["blocks", "throughput", "p50", "p95
 /** The tolerance of `--baseline` without `--tolerance`, in per cent. */
 const DEFAULT_TOLERANCE = 10;
 
-function forAll(percent: number): Tolerances {
-  return Object.fromEntries(METRICS.map((id) => [id, percent]));
-}
-
 /** Reads `--tolerance 10%` and `--tolerance p99=30%`; undefined if there is none. @throws CodedError NR-CLI-VALUE */
 export function readTolerances(args: Arguments): Tolerances | undefined {
   const given = args.values("tolerance").map((written) => {
@@ -37,7 +33,7 @@ export function readTolerances(args: Arguments): Tolerances | undefined {
   if (given.length === 0) return undefined;
   const general = given.findLast(({ id }) => id === undefined);
   const own = given.flatMap(({ id, percent }) => (id ? [[id, percent] as const] : []));
-  return { ...(general && forAll(general.percent)), ...Object.fromEntries(own) };
+  return { ...(general && { others: general.percent }), ...Object.fromEntries(own) };
 }
 
 /**
@@ -58,7 +54,7 @@ export async function findSide(written: string, args: Arguments, context: CliCon
 
 /** Reads the baseline before any run starts, so `latest` is the run before this command. @throws CodedError */
 export async function readBaseline(args: Arguments, context: CliContext): Promise<Baseline> {
-  const tolerances = readTolerances(args) ?? forAll(DEFAULT_TOLERANCE);
+  const tolerances = readTolerances(args) ?? { others: DEFAULT_TOLERANCE };
   const samples: StoredSample[] = [];
   for (const written of args.values("baseline")) {
     const found = samplesOf(await findSide(written, args, context), notes.warn);

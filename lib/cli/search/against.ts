@@ -21,6 +21,7 @@ import { withPages } from "../../search/compare/pages.ts";
 import { outcomeOf } from "../../search/compare/summary.ts";
 import type { Exploration } from "../../search/explore/exploring.ts";
 import { type ExploreResult, exploreResult } from "../../search/explore/results.ts";
+import { unmetBy } from "../../search/explore/verdict.ts";
 import { portable } from "../../search/triage/identity.ts";
 import { isUnedited, sealed } from "../../search/triage/markdown.ts";
 import type { SearchClock } from "../../search/workers/protocol.ts";
@@ -134,6 +135,7 @@ export function searchResult(
       accept: args.values("accept"),
       assumptions,
       changed,
+      unmet: unmetBy(search),
       spoiltThemes: search.guide.firstRound.spoilt,
       lackedThemes: search.coverage.leftOut,
       isInterrupted: session.interrupted.aborted,

@@ -18,7 +18,9 @@ import { RefusedPlan } from "../../plan/written.ts";
 import { renderError } from "../../report/error-text.ts";
 import { hasCode } from "../../runner/coded.ts";
 import { fittedLoads } from "../../runner/proof-time.ts";
+import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { verdictOf } from "../../runner/stages/judge.ts";
+import { isUnmet } from "../../runner/stages/request.ts";
 import { startRun } from "../../runner/start.ts";
 import { sourcesOf } from "../../scenario/loader/kept-sources.ts";
 import { markedEnd, testFields } from "../../scenario/suite/outcome.ts";
@@ -225,10 +227,15 @@ async function runJob(
   });
   const report = await started.report;
   const counts = setCountsAside(started.folder, out);
+  const without = (isLeftOut: (one: JudgedExpectation) => boolean) => {
+    const others = report.expectations.filter((one) => !isLeftOut(one));
+    return report.verdict === "inconclusive" && others.length > 0 && verdictOf(others, events);
+  };
   const judged = report.expectations.filter((one) => !leavesTrialDecided(one, customs));
-  const asTrial = report.verdict === "inconclusive" && judged.length > 0 && verdictOf(judged, events);
+  const asTrial = without((one) => leavesTrialDecided(one, customs));
   const unstarted = judgesStart ? startFailure(report, events) : null;
-  const whole = (isTrial && asTrial) || { ...report, verdict: unstarted ? "failed" : report.verdict };
+  // A search varies and shrinks scenarios, so it asks for evidence of their checks from its trials as a whole.
+  const whole = (isTrial ? asTrial : without(isUnmet)) || { ...report, verdict: unstarted ? "failed" : report.verdict };
   // A passing run doesn't make a commit good if the check that `bisect` asks about wasn't judged.
   const unjudged = report.expectations.find((one) => one.notJudged && one.expectation === bisect?.expectation);
   const { verdict, why } =

@@ -11,6 +11,7 @@ import {
   isOnlineAt,
   type Life,
   lastStored,
+  loadOf,
   moves,
   short,
   type View,
@@ -192,13 +193,4 @@ function uncleAbove(facts: Facts, tip: string, height: number): { readonly lostA
 /** Returns the last chain state that the node reported before this restart, and had time to write to its disk. */
 function storedView({ protocol: { storesWithinMs } }: Facts, { previous, isAltered }: Life): View | undefined {
   return previous && !isAltered && storesWithinMs !== undefined ? lastStored(previous, storesWithinMs) : undefined;
-}
-
-/** Returns what a node logged about loading its chain at this start. This needs exactly one such line per start. */
-function loadOf({ all }: Facts, { node, start }: Life) {
-  const loads = all("chain.logged").find((logged) => logged.node === node)?.loads ?? [];
-  const starts = all("node.started").filter((started) => started.node === node);
-  const answered = all("node.answered").filter((one) => one.node === node);
-  const matching = [starts, answered].find(({ length }) => length === loads.length);
-  return loads[matching?.findIndex((one) => one.start === start) ?? -1];
 }

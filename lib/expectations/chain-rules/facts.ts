@@ -54,8 +54,7 @@ export type Rule = (facts: Facts) => Iterable<Violation>;
 
 /** Returns null if the run didn't gather evidence for the rules. */
 export function factsOf(evidence: Evidence, falseAlarm: number, isPaceReported: () => boolean): Facts | null {
-  const byType = Map.groupBy(evidence.events, ({ type }) => type);
-  const all = <T extends EventType>(type: T) => (byType.get(type) ?? []) as EventOf<T>[];
+  const all = eventsByType(evidence.events);
   const [protocol] = all("chain.protocol");
   const [slots] = all("chain.scheduled");
   if (!protocol || !slots) return null;
@@ -170,4 +169,18 @@ export function breach(
 /** Shortens an id for a sentence. The fields of a finding have the whole id. */
 export function short(id: HeaderId): string {
   return id.slice(0, 8);
+}
+
+/** Returns what a node logged about loading its chain at this start. This needs exactly one such line per start. */
+export function loadOf({ all }: Pick<Facts, "all">, { node, start }: Pick<Life, "node" | "start">) {
+  const loads = all("chain.logged").find((logged) => logged.node === node)?.loads ?? [];
+  const starts = all("node.started").filter((started) => started.node === node);
+  const answered = all("node.answered").filter((one) => one.node === node);
+  const matching = [starts, answered].find(({ length }) => length === loads.length);
+  return loads[matching?.findIndex((one) => one.start === start) ?? -1];
+}
+
+export function eventsByType(events: readonly RunEvent[]): Facts["all"] {
+  const byType = Map.groupBy(events, ({ type }) => type);
+  return <T extends EventType>(type: T) => (byType.get(type) ?? []) as EventOf<T>[];
 }

@@ -208,6 +208,18 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     confirmedIn: ["0.3.7", ...DECEMBER_2026],
   },
   {
+    // The panic hook calls `exit`, which destroys the static objects of C++ libraries while other threads still use them.
+    id: "abort-during-exit",
+    title: "the panic that ends every stop sometimes corrupts the heap, so that the node aborts",
+    expectation: "clean-stop",
+    kind: "crash-at-stop",
+    where: {
+      signal: "SIGABRT",
+      afterPanic: { pattern: "^Cannot drop a runtime in a context where blocking is not allowed" },
+    },
+    confirmedIn: ["0.4.4"],
+  },
+  {
     // The API's server outlives the framework, and its handlers expect that they can still reach a service.
     id: "request-during-stop",
     title: "a request that arrives while the node stops makes it panic",

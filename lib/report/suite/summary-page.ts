@@ -6,8 +6,8 @@ import { sumBy } from "../../core/statistics/sum.ts";
 import { counted, few, longDuration } from "../../model/evidence/text.ts";
 import { countsAs, markedText, stateOf } from "../../scenario/suite/outcome.ts";
 import type { CommandResult, Ended } from "../command-result.ts";
-import { type Comparison, isOneSided, outcomeOf } from "../comparison.ts";
-import { changeRows, NOTHING_COMPARED, oneSidedText, regressionsOf } from "../comparison-text.ts";
+import { type Comparison, isOneSided } from "../comparison.ts";
+import { changeRows, doubtsOf, oneSidedText, regressionsOf } from "../comparison-text.ts";
 import { type Entry, FILTER_SCRIPT, filteredList } from "../page/filtered-list.ts";
 import { htmlDocument } from "../page/html.ts";
 import {
@@ -46,10 +46,7 @@ export function summaryHtml(result: CommandResult, folder: string): string {
       result.stoppedBy === undefined,
     ),
     ...comparisons.filter((one) => !isOneSided(one)).map(comparisonSection),
-    ...listed("Not compared", [
-      ...(comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive" ? [NOTHING_COMPARED] : []),
-      ...comparisons.filter(isOneSided).map(oneSidedText),
-    ]),
+    ...listed("Not compared", [...doubtsOf(comparisons), ...comparisons.filter(isOneSided).map(oneSidedText)]),
     ...searches.map((one) => ({
       title: `Search ${one.name}`,
       content: html`<p>${state(one.verdict)} ${one.why} ${one.link && html`<a href="${one.link}">page of the search</a>`}</p>${list(one.failures)}`,
@@ -120,9 +117,7 @@ function sentenceOf(result: CommandResult, tests: readonly TestResult[]): string
     ...(unfinished.length > 0
       ? [{ verdict: "error", text: `no verdict for ${few(unfinished.map(({ title }) => title))}` }]
       : []),
-    ...(comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive"
-      ? [{ verdict: "inconclusive", text: NOTHING_COMPARED }]
-      : []),
+    ...doubtsOf(comparisons).map((text) => ({ verdict: "inconclusive", text })),
   ];
   const worst = problems.find(({ verdict }) => verdict === result.verdict) ?? problems[0];
   if (worst) return worst.text + (problems.length > 1 ? ` (and ${counted(problems.length - 1, "more problem")})` : "");

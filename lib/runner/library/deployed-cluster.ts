@@ -265,7 +265,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
     [Symbol.asyncDispose]: async () => {
       const verdict = await guard();
       // Don't throw again if a step failed: the user's program already got that error, and a second one would hide it.
-      if (!steps.hasFailed) verdict.check(folder, warn);
+      if (!steps.hasFailed) verdict.check(plan, folder, warn);
     },
   };
 }

@@ -1,11 +1,16 @@
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import type { Plan } from "../../model/plan.ts";
+import { isRequested } from "../../plan/request.ts";
 import type { RunReport } from "../record/run-report.ts";
 
 /** The members of a report that show a failure. */
 const TELLING = ["verdict", "why", "expectations", "errors"] as const;
 
-/** Prevents a test from passing if its run has failed and the test never read that failure. */
+const ENDS = { failed: "failed", error: "ended with an error", inconclusive: "is inconclusive" } as const;
+
+/** Prevents a test from passing if its run didn't pass, and the test never read that. */
 export class VerdictGuard {
   readonly #report: RunReport;
   #wasRead = false;
@@ -26,16 +31,13 @@ export class VerdictGuard {
     Object.defineProperty(this.watched, Symbol.for("nodejs.util.inspect.custom"), { value: () => report });
   }
 
-  /**
-   * Throws if the test has overlooked a failed run. An inconclusive run doesn't count, because a test may well end
-   * before the first block is final.
-   * @throws CodedError NR-LIB-VERDICT if the run failed or had an error, and the program hasn't read that
-   */
-  check(folder: string, warn: (text: string) => void): void {
+  /** @throws CodedError NR-LIB-VERDICT if the run didn't pass, and the program hasn't read that */
+  check(plan: Plan, folder: string, warn: (text: string) => void): void {
     const { name, verdict, why } = this.#report;
-    if (this.#wasRead || (verdict !== "failed" && verdict !== "error")) return;
+    if (this.#wasRead || verdict === "passed" || verdict === "interrupted") return;
+    if (verdict === "inconclusive" && isMerelyShort(this.#report, plan)) return;
     const lines = [
-      `the run ${name} ${verdict === "failed" ? "failed" : "ended with an error"}: ${why}`,
+      `the run ${name} ${ENDS[verdict]}: ${why}`,
       `Run folder: ${folder}`,
       `Report: ${join(folder, "report.html")}`,
       // Put all details into the error's message, because test runners show nothing else.
@@ -46,6 +48,16 @@ export class VerdictGuard {
     warn(lines.slice(0, 2).join("\n"));
     throw new CodedError("NR-LIB-VERDICT", lines.join("\n"));
   }
+}
+
+/**
+ * Returns true if only default checks lacked evidence, and found nothing wrong. A test may well end before the first
+ * block is final.
+ */
+function isMerelyShort({ expectations }: RunReport, plan: Plan): boolean {
+  const requested = plan.expectations.filter((one) => isRequested(one, BUILT_IN_EXPECTATIONS)).map(({ name }) => name);
+  const open = expectations.filter(({ outcome }) => outcome === "inconclusive");
+  return open.length > 0 && open.every((one) => !requested.includes(one.expectation) && !one.violations?.length);
 }
 
 /** Adds the run folder to the message of one of our errors. Returns anything else unchanged. */

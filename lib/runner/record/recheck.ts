@@ -37,7 +37,7 @@ export function recheck(options: {
     evidenceOf(plan, eventsToJudge(events), options.registry),
     { emit: () => undefined },
   );
-  const found = verdictOf(expectations, events);
+  const found = verdictOf(expectations, events, plan);
   const errors = events.filter((event) => event.type === "error");
   const verdict = worstVerdict([
     found.verdict,

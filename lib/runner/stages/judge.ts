@@ -6,8 +6,9 @@
  * 3. A failure becomes inconclusive if trouble of the machine explains it. A pass becomes inconclusive if the check
  *    stopped recording its evidence.
  * 4. If the run ended early, a check that needed the rest of the run isn't judged.
- * 5. The verdict is the worst outcome of the checks and the workloads. A run in which no check examined anything is
- *    inconclusive.
+ * 5. Unless a check has failed, each check that the user asked for is inconclusive if it had too little to examine.
+ * 6. The verdict is the worst outcome of the checks and the workloads. A run is inconclusive if no check examined
+ *    anything, or if no node ran one of its programs.
  */
 
 import { copyOf } from "../../core/copy.ts";
@@ -30,6 +31,7 @@ import { counted } from "../../model/evidence/text.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
+import { applyRequest, type Unmet } from "../../model/request.ts";
 import { standingOf } from "../../model/standing.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
@@ -40,6 +42,7 @@ import type { Conducted, JudgedExpectation } from "../record/judged.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 import { withLogs } from "./logs-so-far.ts";
+import { requireEvidence, unusedPrograms } from "./request.ts";
 import { stopNodes, stopsNodes } from "./stop-nodes.ts";
 
 /**
@@ -57,7 +60,7 @@ export async function judge(run: Run, { cluster }: Network, window: Window): Pro
     readLogs(window, recorder, signal);
     return judgeAll(expectations, { plan, events: eventsToJudge(recorder.events), occupancy, knownFaults }, recorder);
   });
-  return { ...verdictOf(judged, recorder.events), expectations: judged };
+  return { ...verdictOf(judged, recorder.events, plan), expectations: judged };
 }
 
 /** Judges the run without recording anything. */
@@ -71,7 +74,7 @@ function passesSoFar({ nodeKind, plan, recorder }: Run, window: Window, signal: 
   }
   const facts = { plan, occupancy: lotteryOf(nodeKind, plan), knownFaults: nodeKind.knownFaults };
   const judged = judgeAll(window.expectations, { ...facts, events: eventsToJudge(events) }, { emit: () => undefined });
-  return verdictOf(judged, events).verdict === "passed";
+  return verdictOf(judged, events, plan).verdict === "passed";
 }
 
 /**
@@ -90,7 +93,7 @@ export async function judgeCutOff(run: Run, network: Network, window: Window): P
   };
   const judged = await stages.run("judge", work, { signal: new AbortController().signal });
   const hasFailed = judged.some(({ outcome }) => outcome === "failed");
-  return hasFailed ? { ...verdictOf(judged, recorder.events), expectations: judged } : null;
+  return hasFailed ? { ...verdictOf(judged, recorder.events, plan), expectations: judged } : null;
 }
 
 function readLogs({ context, expectations }: Window, events: EventSink, signal: AbortSignal): void {
@@ -174,8 +177,15 @@ export function judgeAll(
     judgements.set(name, cut ? judgement : withAbsentFaults(judgement, recorded, name));
     return judgements.get(name);
   };
-  return expectations.map(({ kind, expectation: { name } }) => {
-    const judged = { expectation: name, kind, ...must(judgementOf(name), `the judgement of ${name}`) };
+  const all = expectations.map(({ kind, expectation: { name } }) => ({
+    expectation: name,
+    kind,
+    ...must(judgementOf(name), `the judgement of ${name}`),
+  }));
+  // A failure often leaves other checks nothing to examine, and reporting that would distract from it.
+  const hasFailed = worstOf(all, recorded.events).verdict === "failed";
+  return all.map((found) => {
+    const judged = hasFailed ? found : requireEvidence(found, recorded.plan);
     events.emit("expectation.judged", {
       ...judged,
       figures: { ...judged.figures },
@@ -216,15 +226,21 @@ function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
   }
 }
 
-/** Returns the verdict of a run that was judged. It can't pass unless an expectation has examined something. */
+/**
+ * Returns the verdict of a run that was judged.
+ * @param plan omitted for a run that a search has generated, because the user didn't ask for its programs
+ */
 export function verdictOf(
   judged: Conducted["expectations"],
   events: readonly RunEvent[],
+  plan?: Plan,
 ): Omit<Conducted, "expectations"> {
-  const worst = worstOf(judged, events);
-  if (worst.verdict !== "passed" || judged.some((one) => standingOf(one) === "passed")) return worst;
   const reasons = judged.map(({ expectation, summary }) => `${expectation}: ${summary}`);
-  return { verdict: "inconclusive", why: `nothing was judged: ${reasons.join("; ") || "the plan has no expectation"}` };
+  const nothing: Unmet = { why: `nothing was judged: ${reasons.join("; ") || "the plan has no expectation"}` };
+  return applyRequest(worstOf(judged, events), [
+    ...(judged.some((one) => standingOf(one) === "passed") ? [] : [nothing]),
+    ...(plan ? unusedPrograms(plan, events) : []),
+  ]);
 }
 
 /** Counts the judgements of a run that passed: `8 expectations passed, 2 not judged, 1 warning`. */

@@ -19,7 +19,7 @@ import type { Failure } from "../triage/failure.ts";
 import { findingNamed, findingOf, type Observation, observationsOf, wasJudged } from "../triage/observations.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import { asError, hasEndedEarly, isCutByItsTheme, type Trial } from "../trial.ts";
-import type { BothBuilds, Job } from "../workers/protocol.ts";
+import { type BothBuilds, type Job, timeOf } from "../workers/protocol.ts";
 import { compareMetrics, MIN_PAIRS, type Pair, pairsOf } from "./metrics.ts";
 import type { Case } from "./question.ts";
 import { Questions } from "./questions.ts";
@@ -59,8 +59,6 @@ export class Comparison {
   hasEnded = false;
   /** The number of trials that a failure ended early, and that a rerun on the new build alone can't complete either. */
   cutTrials = 0;
-  /** The number of trials with a theme (a kind of traffic, fault or network) that the builds seemed not to support. */
-  lackingTrials = 0;
   /** The number of requests that both builds have answered at the same tip. */
   answers = 0;
   /** The themes of the completed runs in which both builds answered a request at the same tip. */
@@ -221,7 +219,7 @@ export class Comparison {
 
   #take({ purpose, scenario, side, job, trial, seconds }: EndedRun): void {
     if (purpose === "trial" && !this.isSameFile) this.#tryLackedThemes(job, trial, scenario.trial);
-    if (purpose === "trial") this.#takeTrial(trial, side, scenario.trial, seconds);
+    if (purpose === "trial") this.#takeTrial({ scenario, side, job, trial, seconds });
     else if (["start", "confirm", "difference"].includes(purpose)) {
       this.#options.session.log(runLine(scenario, side, trial, this.questions.compatibility?.wayOf(scenario)));
       this.#observe({ scenario, first: trial, seconds }, side);
@@ -242,12 +240,18 @@ export class Comparison {
     this.questions.takeDisagreements({ scenario, first: trial, seconds: 0 });
   }
 
-  #takeTrial(trial: Trial, side: Side, number: number | undefined, seconds: number): void {
+  #takeTrial({
+    scenario: { trial: number },
+    side,
+    job,
+    trial,
+    seconds,
+  }: Omit<EndedRun, "purpose" | "atSeconds">): void {
     if (!trial.run) return;
-    const scenario = this.#scenarios.of({ type: "document", document: trial.run.document }, number);
+    const scenario = this.#scenarios.of({ type: "document", document: trial.run.document, ...timeOf(job) }, number);
     const { sample } = this.questions;
     const found = { scenario, first: trial, seconds };
-    if (trial.run.coverage.leftOut) this.lackingTrials++;
+
     if (hasEndedEarly(trial)) this.cutTrials += Number(side === "new" || isCutByItsTheme(trial));
     else if (sample.length < MAX_SAMPLED && wasJudged(trial)) {
       sample.push(found);

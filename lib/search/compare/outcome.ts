@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { counted, few } from "../../model/evidence/text.ts";
-import { PEER_ASSUMPTION } from "../../model/peer.ts";
+import { applyRequest, type Ending } from "../../model/request.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { WORST_FIRST } from "../triage/harm.ts";
 import { currentName, isAccepted } from "../triage/observations.ts";
@@ -66,7 +66,7 @@ export function distinct(entries: readonly Entry[]): Entry[] {
 
 /** Returns true if a comparison can't pass with this entry, because checks may no longer work on the new build. */
 export function blinds({ name }: Pick<Entry, "name">): boolean {
-  return name.startsWith("assumption ") && name !== `assumption ${PEER_ASSUMPTION}`;
+  return name.startsWith("assumption ");
 }
 
 const isChangeOfFields = ({ state, name }: Entry) => state === "differs" && name.startsWith("fields ");
@@ -128,8 +128,8 @@ export function toAccept(outcome: Outcome): string[] {
   const entries = entriesOf(outcome);
   const isChange = ({ name }: Entry) => !/^(finding|known bug|lead) /.test(currentName(name));
   const changes = entries.new.filter(isChange).flatMap((one) => [one, ...symptomsOf(one, outcome).filter(isChange)]);
-  const more = [...changes, ...entries.differs.filter(blinds)].map(({ name }) => name);
-  return more.length > 0 ? [...outcome.accept, ...more] : [];
+  const more = [...[...changes, ...entries.differs.filter(blinds)].map(({ name }) => name), ...untestedThemes(outcome)];
+  return more.length > 0 ? [...new Set([...outcome.accept, ...more])] : [];
 }
 
 /**
@@ -165,9 +165,11 @@ export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]
   };
 }
 
-interface Ending {
-  readonly verdict: Verdict;
-  readonly why: string;
+/** Returns the names under which the user can accept that no trial got through these themes. */
+function untestedThemes(outcome: Outcome): string[] {
+  const lost = outcome.entries.filter(({ name, state }) => state === "differs" && name.startsWith("theme "));
+  const all = [...lost.map(({ name }) => name), ...(outcome.spoiltThemes ?? []).map((theme) => `theme ${theme}`)];
+  return all.filter((name) => !isAccepted(name, outcome.accept));
 }
 
 const MAX_NAMED = 3;
@@ -197,14 +199,21 @@ export function comparedVerdict(outcome: Outcome, named = ({ name }: Entry) => n
     const blind = blindThemes.length > 0 && `no whole trial compared the answers in ${few(blindThemes)}`;
     const spoilt = spoiltThemes.length > 0 && `old or accepted bugs cut short every trial of ${few(spoiltThemes)}`;
     const lacked = Object.keys(outcome.lackedThemes ?? {});
-    const unseen = verdict === "passed" ? [blind, spoilt, lacked.length > 0 && `left out ${few(lacked)}`] : [];
+    const unseen =
+      verdict === "passed"
+        ? [blind, spoilt, lacked.length > 0 && `left out ${few(lacked)}`]
+        : [verdict === "inconclusive" && spoilt];
     const parts = [start, [...counts, ...others].join(", "), differences, apart, ...unseen];
     return { verdict, why: parts.filter(Boolean).join("; ") };
   };
   if (entries.new.length > 0) return ending("failed", list("new"), "undecided");
   if (trouble) return ending(trouble.verdict, `nothing new so far, but ${trouble.why}`, "undecided");
   if (entries.undecided.length > 0) return ending("inconclusive", `nothing new so far, but ${list("undecided")}`);
-  const [doubt] = outcome.doubts;
-  if (doubt) return ending("inconclusive", `nothing new so far, but ${doubt}`);
-  return ending("passed", `nothing new${outcome.isSameFile ? ", and both builds are the same file" : ""}`);
+  const untested = untestedThemes(outcome);
+  const { verdict, why } = applyRequest({ verdict: "passed", why: "" }, [
+    ...outcome.doubts.slice(0, 1).map((doubt) => ({ why: doubt })),
+    ...(untested.length > 0 ? [{ why: `no trial got through ${few(untested)}`, remedy: "--accept allows that" }] : []),
+  ]);
+  const same = outcome.isSameFile ? ", and both builds are the same file" : "";
+  return ending(verdict, verdict === "passed" ? `nothing new${same}` : `nothing new so far, but ${why}`);
 }

@@ -1,16 +1,17 @@
 /** Turns what a comparison has learnt into its outcome. */
 
 import { names } from "../../model/evidence/text.ts";
+import { type Unmet, unmetText } from "../../model/request.ts";
 import { untriedText } from "../explore/first-round.ts";
 import type { ExploreResult } from "../explore/results.ts";
-import { gapsOf } from "../explore/verdict.ts";
+
 import type { Side } from "../runs/entries.ts";
 import { isAccepted, isFault } from "../triage/observations.ts";
 import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { entriesFrom, type Surroundings } from "./entries.ts";
 import type { Way } from "./entry.ts";
-import { blinds, type Outcome } from "./outcome.ts";
+import type { Outcome } from "./outcome.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
 
 /**
@@ -25,6 +26,8 @@ interface Given extends Surroundings {
   readonly spoiltThemes?: readonly string[];
   readonly lackedThemes?: Readonly<Record<string, string>>;
   readonly isInterrupted: boolean;
+  /** What the search was asked to test, and didn't. */
+  readonly unmet?: readonly Unmet[];
 }
 
 export function outcomeOf(comparison: Comparison, search: ExploreResult, given: Given): Outcome {
@@ -40,9 +43,8 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
         (state === "new" || state === "undecided") && best && compatibility?.wayOf(best.scenario) === way,
     );
   const blinding = entries
-    .filter((entry) => blinds(entry) && !isAccepted(entry.name, accept))
+    .filter((entry) => entry.name.startsWith("assumption ") && !isAccepted(entry.name, accept))
     .map(({ name }) => name.replace("assumption ", ""));
-  const decided = (search.verdicts["passed"] ?? 0) + (search.verdicts["failed"] ?? 0);
   const error = queue.table.replaced ?? (search.firstError && "not every run could be completed");
   const label = (side: "old" | "new") => {
     const { version = "unknown", sha256 } = identities[side] ?? {};
@@ -86,13 +88,11 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
     doubts: [
       ...(comparison.hasEnded ? ["--until-failure ended the search early"] : []),
       ...(search.untried ? [untriedText(search.untried)] : []),
-      ...(search.trials === 0 && search.verdict !== "passed" ? ["no trial ended in time"] : []),
-      ...(2 * decided < search.trials - comparison.lackingTrials ? ["most trials couldn't be judged"] : []),
+      ...(given.unmet ?? []).map(unmetText),
       ...(cutTrials >= MIN_CUT_TRIALS && 2 * cutTrials > search.trials ? ["failures cut most trials short"] : []),
       ...(["new", "old", "mixed"] as const)
         .filter(mostlyFails)
         .map((side) => `most runs of ${side === "mixed" ? "both builds together" : `the ${side} build`} had an error`),
-      ...gapsOf(Object.entries(search.sometimes), Object.entries(search.saved), search.shard),
       ...(comparesAnswers && search.trials > 0 && answers === 0
         ? ["the builds never had the same tip, so no answer was compared"]
         : []),

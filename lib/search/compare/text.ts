@@ -166,7 +166,8 @@ function acceptPieces(outcome: Outcome): string[] {
 /** Returns the names given to `--accept` that match no reported change. They are misspelt, or no longer needed. */
 function unmatched(outcome: Outcome): string[] {
   const entries = Object.values(entriesOf(outcome)).flat();
-  return outcome.accept.filter((one) => !entries.some(({ name }) => isAccepted(name, [one])));
+  const found = [...entries.map(({ name }) => name), ...(outcome.spoiltThemes ?? []).map((theme) => `theme ${theme}`)];
+  return outcome.accept.filter((one) => !found.some((name) => isAccepted(name, [one])));
 }
 
 function changedRows({ changed }: Outcome): Row[] {

@@ -4,6 +4,7 @@ import { counted, duration } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { RefusedPlan } from "../../plan/written.ts";
 import { type Against, Comparison } from "../compare/comparison.ts";
+import { NO_TRIAL } from "../compare/scenarios.ts";
 import { type Coverage, CoverageTotals, count, reasonOf } from "../generate/coverage.ts";
 import { SEARCH_FALSE_ALARM } from "../generate/false-alarms.ts";
 import { families } from "../generate/families.ts";
@@ -18,7 +19,7 @@ import { inWords } from "../triage/finding-title.ts";
 import { bugOf } from "../triage/identity.ts";
 import { asStartError, failedToStart, hasStarted } from "../triage/start-failure.ts";
 import { hasEndedEarly, inParallel, isCutByItsTheme, isDecided, type Trial } from "../trial.ts";
-import type { BothBuilds, TrialJob } from "../workers/protocol.ts";
+import { type BothBuilds, type TrialJob, timeOf } from "../workers/protocol.ts";
 import { Findings } from "./findings.ts";
 import { settingsDigest } from "./given-settings.ts";
 import type { Group } from "./group.ts";
@@ -42,6 +43,10 @@ export interface ExploreOptions extends FindingsOptions, GuideOptions {
   /** The assumptions of nomos-run that the build breaks, each with the difference. */
   readonly differences?: Readonly<Record<string, string>>;
   readonly against?: Against | undefined;
+  /** The checks that the user's scenario names. Some trial must judge each. */
+  readonly checks?: readonly string[] | undefined;
+  /** The trial of the unchanged executable in real time. Absent if all trials are like that. */
+  readonly unchanged?: TrialJob | undefined;
 }
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
@@ -52,12 +57,19 @@ const MAX_ERRORS = 3;
  */
 const LAST_REPEATS = { share: 0.25, least: 4 };
 
+/** The trial of the unchanged executable is made again if it couldn't be judged, up to this many times in all. */
+const UNCHANGED_TRIES = 3;
+
 /** A search for failures, and its results so far. */
 export class Exploration {
   readonly options: ExploreOptions;
   readonly verdicts = new Map<Verdict, number>();
   /** The verdict of each trial. It can differ from the run's verdict, such as when the run shows only a marked bug. */
   readonly verdictOfTrial = new Map<number, Verdict>();
+  /** The numbers of the trials that had a theme which the nodes turned out not to support. */
+  readonly lackingTrials = new Set<number>();
+  /** The latest result of `options.unchanged`, which is made in addition to the numbered trials. */
+  unchanged: Trial | undefined;
   readonly coverage = new CoverageTotals();
   readonly findings: Findings;
   readonly leads: Leads;
@@ -167,7 +179,8 @@ export class Exploration {
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${counted(findings.groups.size, "finding")}`;
     this.#investigate();
     this.#both = await comparison?.bothBuilds();
-    const lane = async () => {
+    const lane = async (_: unknown, index: number) => {
+      if (index === 0) await this.#tryUnchanged();
       for (const family of waiting) if (!(await this.#makeFamily(family, chain))) break;
     };
     const trials = Array.from({ length: jobs }, lane);
@@ -179,6 +192,16 @@ export class Exploration {
     if (!comparison) leads.follow();
     await queue.finish();
     findings.listLeads(leads.results);
+  }
+
+  async #tryUnchanged(): Promise<void> {
+    const job = this.options.unchanged;
+    for (let left = UNCHANGED_TRIES; job && left > 0; left--) {
+      using turn = await this.queue.turn("trial");
+      if (!turn) return;
+      await this.#makeTrial(job, NO_TRIAL, turn, null);
+      if (this.unchanged?.verdict !== "inconclusive") return;
+    }
   }
 
   /** Runs the trials of one family. Returns false if the queue accepts no more trials. */
@@ -211,7 +234,7 @@ export class Exploration {
     const wants = (trial: Trial) => this.findings.wants(trial, number) || this.leads.wants(trial);
     const run = (job: TrialJob) => {
       const scenario = ({ run: ran }: Trial) =>
-        scenarioOf({ type: "document", document: ran?.document ?? this.options.space.base }, number);
+        scenarioOf({ type: "document", document: ran?.document ?? this.options.space.base, ...timeOf(job) }, number);
       const onRefusal = (thrown: unknown) => {
         // One mix of themes may have no valid plan while other mixes do, so the search goes on.
         if ((job.type !== "draw" || job.mix) && thrown instanceof RefusedPlan) return undrawn(thrown);
@@ -338,9 +361,13 @@ export class Exploration {
 
   #count(trial: Trial, number: number): void {
     const { jobs, shard, session } = this.options;
-    count(this.verdicts, trial.verdict);
-    this.verdictOfTrial.set(number, trial.verdict);
-    session.log(`trial ${number}${this.#outcomeOf(trial)}`);
+    if (number === NO_TRIAL) this.unchanged = trial;
+    else {
+      count(this.verdicts, trial.verdict);
+      this.verdictOfTrial.set(number, trial.verdict);
+    }
+    if (trial.run?.coverage.leftOut) this.lackingTrials.add(number);
+    session.log(`${number === NO_TRIAL ? "a trial in real time" : `trial ${number}`}${this.#outcomeOf(trial)}`);
     this.#errorsInARow = trial.verdict === "error" ? this.#errorsInARow + 1 : 0;
     if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);
     if (trial.run) this.#cover(trial, trial.run.coverage);

@@ -129,22 +129,24 @@ export function exploreResult(search: Exploration) {
   const { coverage, options } = search;
   const { space, seed, shard, session, carried, memory } = options;
   const themes = themesOf(search);
-  const verdict = verdictOf(search);
   const leads = search.leads.results;
   const metByShrinking = session.hide(bugsOnlyOfShrinking(search));
   const { operations, avoided, corpus } = search.guide;
   const kept = corpus.trials.length + search.queue.table.rows.filter(({ signals }) => signals).length;
-  const untried = untriedBy(search, verdict.verdict);
+  const untried = untriedBy(search, verdictOf(search).verdict);
   // Another shard may have tried a theme that this one missed by chance, so `summary` judges those.
   const isCutShort =
     untried && lacksShortThemes(untried.themes) && (shard.count === 1 || untried.neededMs !== undefined);
+  const ofThemes = untried && isCutShort ? [{ why: untriedText(untried) }] : [];
+  const { verdict, why } = verdictOf(search, ofThemes);
+  const isTold = verdict === "inconclusive" && isCutShort;
   const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
     Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
   return {
     v: 1,
     name: space.base.name,
-    verdict: verdict.verdict === "passed" && isCutShort ? "inconclusive" : verdict.verdict,
-    why: verdict.why + openLeadsText(leads) + (untried ? `; ${untriedText(untried)}` : ""),
+    verdict,
+    why: why + openLeadsText(leads) + (untried && !isTold ? `; ${untriedText(untried)}` : ""),
     ...(untried && { untried }),
     seed,
     shard,

@@ -7,6 +7,7 @@ import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Customs } from "../../plan/written.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
+import { isUnmet } from "../../runner/stages/request.ts";
 import { chaosIn } from "../../workloads/faults/foresee.ts";
 import { chaosOf } from "./document.ts";
 import type { Theme } from "./themes/theme.ts";
@@ -73,7 +74,7 @@ export function leavesTrialDecided(judged: JudgedExpectation, customs: Customs):
   const testedLess =
     judged.outcome === "inconclusive" && BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.testedLess?.(judged);
   // A check whose failure was blamed on a busy machine does make the trial inconclusive: it didn't merely test less.
-  return (testedLess === true && !isExcused(judged)) || isAboutStates(judged, customs);
+  return (testedLess === true && !isExcused(judged)) || isUnmet(judged) || isAboutStates(judged, customs);
 }
 
 export function coverageOf(

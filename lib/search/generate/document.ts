@@ -50,13 +50,13 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
     without: [],
   };
   const automatic = automaticExpectations(bare, !plan.customNodeKind);
-  const written = plan.expectations.flatMap((component) => {
+  const written = plan.expectations.flatMap(({ requested, ...component }) => {
     const kind = registry.expectations.get(component.kind);
     if (component.custom || !kind) return [component];
     const given = automatic.find(({ name }) => name === component.name);
     const ofChain = nodeKind && kind.planning?.defaults?.(plan, nodeKind);
     const options = changed(component.options, { ...defaultsOf(kind.options), ...given?.options, ...ofChain });
-    return given && Object.keys(options).length === 0 ? [] : [{ ...component, options }];
+    return given && !requested && Object.keys(options).length === 0 ? [] : [{ ...component, options }];
   });
   const without = automatic
     .map(({ name }) => name)

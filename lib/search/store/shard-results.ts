@@ -12,6 +12,7 @@ import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { jsonOrNull } from "../../host/files/attempt.ts";
 import { isOwnFile, type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { counted, names } from "../../model/evidence/text.ts";
+import { applyRequest, unmetText } from "../../model/request.ts";
 import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import { linesRows } from "../../report/lines-rows.ts";
 import { printable } from "../../report/printable.ts";
@@ -23,8 +24,7 @@ import { comparisonPage } from "../compare/text.ts";
 import { lacksShortThemes, untriedText } from "../explore/first-round.ts";
 import { joinLines } from "../explore/lines.ts";
 import type { ExploreResult } from "../explore/results.ts";
-import { gapsOf } from "../explore/verdict.ts";
-import { neverReached } from "../generate/coverage.ts";
+import { unreachedStates } from "../explore/verdict.ts";
 import { type History, HistorySchema, joinHistories, sumOfCounts } from "../page/history.ts";
 import { WORST_FIRST } from "../triage/harm.ts";
 import { checkOf } from "../triage/identity.ts";
@@ -220,7 +220,7 @@ function joined(name: string, shards: readonly ShardResult[]) {
   const outcome = first && joinOutcomes([first, ...others]);
   const totals = totalsOf(shards);
   const doubts = [
-    ...new Set([...(outcome?.doubts ?? []), ...gapsOf(Object.entries(totals.sometimes), [], { count: 1 })]),
+    ...new Set([...(outcome?.doubts ?? []), ...unreachedStates(Object.entries(totals.sometimes)).map(unmetText)]),
   ];
   const comparison = outcome && { ...outcome, doubts, trouble: absence ?? outcome.trouble };
   const { verdict, why } = comparison ? comparedVerdict(comparison) : unlessAbsent(verdictOf(shards, totals), absence);
@@ -333,11 +333,12 @@ function verdictOf(
   }
   const worst = must(alike[0], "the worst shard");
   if (verdict !== "passed") return { verdict, why: `shard ${worst.shard.index}/${worst.shard.count}: ${worst.why}` };
-  const never = neverReached(Object.entries(sometimes));
-  if (never.length > 0)
-    return { verdict: "inconclusive", why: `no trial reached ${names(never)}${openLeadsText(leads)}` };
   const missed = [...new Set(shards.flatMap(({ untried }) => untried?.themes ?? []))].filter((name) => !themes[name]);
-  const leftOut = missed.length > 0 ? `; ${untriedText({ themes: missed })}` : "";
-  const why = `no failure in ${counted(trials, "trial")}${openLeadsText(leads)}${leftOut}`;
-  return { verdict: lacksShortThemes(missed) ? "inconclusive" : verdict, why };
+  const untried = untriedText({ themes: missed });
+  const none = `no failure in ${counted(trials, "trial")}${missed.length > 0 ? `; ${untried}` : ""}`;
+  const found = applyRequest({ verdict, why: none }, [
+    ...unreachedStates(Object.entries(sometimes)),
+    ...(lacksShortThemes(missed) ? [{ why: untried }] : []),
+  ]);
+  return { ...found, why: found.why + openLeadsText(leads) };
 }

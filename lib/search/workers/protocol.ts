@@ -44,6 +44,11 @@ export type Job = Work & {
   readonly both?: BothBuilds;
 };
 
+/** Returns the setting that keeps the repeats of a job in real time, if the job is. */
+export function timeOf({ isInRealTime }: Job): Pick<Job, "isInRealTime"> {
+  return isInRealTime ? { isInRealTime } : {};
+}
+
 export interface BothBuilds {
   readonly builds: Readonly<Record<"old" | "new", WrittenProgram>>;
   /** Set to give each build the nodes that the other would get. */

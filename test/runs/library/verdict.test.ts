@@ -53,10 +53,15 @@ describe("the end of an await using scope", { concurrency: 2 }, () => {
     assert.equal((await cluster.close()).verdict, "failed");
   });
 
-  it("a cluster declared with await using throws nothing at the end of the scope if its run is inconclusive", async (t) => {
+  it("a cluster declared with await using throws if a check of the scenario is inconclusive, but not for a default check", async (t) => {
     const cluster = await deploy(judgedAs("inconclusive"), { out: scratch(t), profile: "fast" });
-    await cluster[Symbol.asyncDispose]();
-    assert.equal((await cluster.close()).verdict, "inconclusive");
+    await assert.rejects(
+      async () => await cluster[Symbol.asyncDispose](),
+      /the run judged is inconclusive: .*mine: as told/,
+    );
+    const short = await deploy(judgedAs("passed"), { out: scratch(t), profile: "fast" });
+    await short[Symbol.asyncDispose]();
+    assert.deepEqual((await short.close()).decidedBy, ["agreement"]);
   });
 });
 

@@ -3,7 +3,7 @@ import test from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
 import { studentTail } from "../../../lib/core/statistics/student.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
-import { compareRuns, outcomeOf, type Sample } from "../../../lib/report/comparison.ts";
+import { compareRuns, judgeComparisons, type Sample } from "../../../lib/report/comparison.ts";
 import { comparisonTables, comparisonVerdict } from "../../../lib/report/comparison-text.ts";
 import { type KeyMetric, keyMetrics, stepsTime } from "../../../lib/report/metrics.ts";
 import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
@@ -12,7 +12,7 @@ import { paper, report } from "./fixture.ts";
 const PLAN = standInPlan(3);
 const P50 = { id: "p50", name: "p50 latency", unit: "ms", better: "lower", text: "" } as const;
 const THROUGHPUT = { id: "throughput", name: "throughput", unit: "tx/s", better: "higher", text: "" } as const;
-const TEN = { p50: 10, throughput: 10 };
+const TEN = { others: 10 };
 
 let made = 0;
 /** Returns a run for each value, with the seeds `<seed>-0`, `<seed>-1` ... */
@@ -30,6 +30,8 @@ function runs(seed: string, values: readonly number[], plan: Plan = PLAN, metric
 function outcome(before: readonly Sample[], after: readonly Sample[]) {
   return compareRuns(before, after, TEN)[0]?.changes[0]?.outcome;
 }
+
+const outcomeOf = (comparisons: Parameters<typeof judgeComparisons>[0]) => judgeComparisons(comparisons).verdict;
 
 test("the tail of Student's distribution matches the published critical values", () => {
   for (const [t, freedom, tail] of [
@@ -98,8 +100,21 @@ test("a p99 latency that rises by one slot isn't a regression, even if the five 
   const p99 = (seed: string, values: number[]) => runs(seed, values, PLAN, { ...P50, id: "p99" });
   const before = p99("a", [4_123, 4_139, 4_090, 4_150, 4_110]);
   const against = (values: number[]) => outcomeOf(compareRuns(before, p99("b", values), { p99: 10 }));
-  assert.equal(against([4_971, 5_439, 4_719, 4_963, 4_139]), "passed");
+  assert.equal(against([4_971, 5_439, 4_719, 4_963, 4_139]), "inconclusive");
   assert.equal(against([6_683, 7_015, 6_775, 6_899, 6_607]), "failed");
+});
+
+test("an excess that may be noise is inconclusive and says how many runs would decide, but a noisy gain passes", () => {
+  const before = runs("a", [1_000, 1_600, 700]);
+  const { verdict, why } = judgeComparisons(compareRuns(before, runs("b", [1_400, 2_300, 900]), TEN));
+  assert.equal(verdict, "inconclusive");
+  assert.match(why, /p50 latency is more than 10 % worse, which may be noise; --repeat \d\d on both sides/);
+  assert.equal(outcomeOf(compareRuns(before, runs("b", [700, 1_200, 500]), TEN)), "passed");
+});
+
+test("a tolerance for a figure that no run has measured makes a comparison inconclusive", () => {
+  const compared = compareRuns(runs("a", [1_000]), runs("a", [1_000]), { p50: 10, recovery: 10 });
+  assert.match(judgeComparisons(compared).why, /^recovery has a tolerance, but no run of the baseline has measured it/);
 });
 
 test("a baseline comparison counts copies of one simulation as one run", () => {

@@ -5,6 +5,8 @@ import type { Draft } from "./start.ts";
 /** One start of a node with a named program. It lasts until the process ends, or for ever. */
 export interface ProgramStart extends Span {
   readonly node: string;
+  /** Counts the starts of the node, from 1. */
+  readonly start: number;
   readonly program: ProgramBuild;
   /** The node's previous start. */
   readonly earlier: ProgramStart | undefined;
@@ -21,7 +23,7 @@ export function foldProgramStarts(events: readonly RunEvent[], untilSeq = Infini
     if (event.seq > untilSeq) break;
     if (event.type === "node.started" && event.program) {
       const { node, program, t } = event;
-      const start = { node, program, earlier: latest.get(node), from: t, to: Infinity, views: [] };
+      const start = { node, start: event.start, program, earlier: latest.get(node), from: t, to: Infinity, views: [] };
       latest.set(node, start);
       starts.push(start);
     }

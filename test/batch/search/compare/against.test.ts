@@ -232,7 +232,7 @@ test("a comparison's verdict names the search themes in which it never compared 
   const cut = [trialOf("bursts", 9, { isCut: true }), trialOf("blend", 9, { isCut: true })];
   for (const trial of [trialOf("payments", 9), trialOf("bootstrap", 0), ...cut]) comparison.countAnswers(trial);
   const themes = { payments: 1, bootstrap: 1, bursts: 1, blend: 1, "long-chain": 0 };
-  const given = { ...GIVEN, spoiltThemes: ["blend"] };
+  const given = { ...GIVEN, spoiltThemes: ["blend"], accept: ["theme blend"] };
   const { why } = comparedVerdict(outcomeOf(comparison, { ...exploreResult(search), themes }, given));
   assert.deepEqual(why.split("; "), [
     "nothing new",
@@ -241,7 +241,7 @@ test("a comparison's verdict names the search themes in which it never compared 
   ]);
 });
 
-test("a comparison passes if a bug of both builds ends every trial of one search theme, and names that theme", async (t) => {
+test("a comparison is inconclusive if a bug of both builds ends every trial of one search theme, until that is accepted", async (t) => {
   const { search } = await comparing(t)(HARMLESS, HEALTHY, { ...SECOND_SHARD, settles: false });
   const carried = { themes: [transfers].map(placed), leftOut: {} };
   const themed = new Exploration({ ...search.options, carried, trials: 1, shard: WHOLE.shard });
@@ -259,7 +259,9 @@ test("a comparison passes if a bug of both builds ends every trial of one search
   await themed.runSaved();
   await themed.search();
   const given = { ...GIVEN, spoiltThemes: themed.guide.firstRound.spoilt };
-  assert.deepEqual(comparedVerdict(outcomeOf(comparison, exploreResult(themed), given)), {
+  const open = outcomeOf(comparison, exploreResult(themed), given);
+  assert.match(comparedVerdict(open).why, /^nothing new so far, but no trial got through theme transfers; --accept/);
+  assert.deepEqual(comparedVerdict({ ...open, accept: toAccept(open) }), {
     verdict: "passed",
     why: "nothing new; 1 in both; old or accepted bugs cut short every trial of transfers",
   });

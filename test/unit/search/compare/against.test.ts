@@ -181,7 +181,7 @@ test("the accept list that a comparison suggests keeps the accepted names, and a
     { state: "differs", name: "fields GET /network/info" },
   ];
   const outcome = outcomeWith(entries, { accept: ["upgrade"] });
-  const line = 'accept: ["upgrade", "mixed network", "assumption a deposit"]';
+  const line = 'accept: ["upgrade", "mixed network", "assumption a deposit", "assumption the test peer\'s protocols"]';
   assert.ok(comparisonPage(outcome, { trials: 1, themes: {} }).join().includes(line));
   assert.deepEqual(toAccept({ ...outcome, accept: toAccept(outcome) }), []);
 });

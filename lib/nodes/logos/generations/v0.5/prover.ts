@@ -41,6 +41,9 @@ const ANY_RESERVE = 1e9;
 
 const MOST_MESSAGE_BYTES = (ECONOMY.max_transactions_size * 7) / 8;
 
+/** The node's own limit on a request. It finishes a proof that nobody waits for, so an earlier retry only adds work. */
+const PROOF_MS = 30_000;
+
 const IMPORT = post("/wallet/notes/import", v.unknown());
 const FUND = post(
   "/wallet/fund",
@@ -246,7 +249,7 @@ export class Prover {
       max_tx_fee: reservePercent === undefined ? fee : 2 * fee,
       priority_fee_percent: reservePercent ?? ANY_RESERVE,
     };
-    const answer = await prover.tryCall(FUND, request, { timeoutMs: WALLET_TIMEOUT_MS, ...(signal && { signal }) });
+    const answer = await prover.tryCall(FUND, request, { timeoutMs: PROOF_MS, ...(signal && { signal }) });
     if ("refused" in answer) return { refusal: reasonOf(answer.refused) };
     const { funded_tx, transfer_proof: proof } = answer.value;
     const payload = funded_tx.ops.at(-1)?.payload;
