@@ -57,4 +57,12 @@ else
   echo "A build lacks $tool or its template, so both get the files of a known release" >&2
   builds=(--node-bin .nomos/bin/node-new --against .nomos/bin/node-old)
 fi
-nomos-run explore "${builds[@]}" --budget "${NOMOS_COMPARE_BUDGET:-20m}" --out nomos-results@CONFIG@
+compare() { nomos-run explore "${builds[@]}" --budget "${NOMOS_COMPARE_BUDGET:-20m}" --out nomos-results@CONFIG@; }
+if [ "$visibility" = public ]; then
+  # The whole output names every bug, also those that a stranger could exploit. A refused command has found none.
+  compare >.nomos/comparison.log 2>&1 && code=0 || code=$?
+  if [ "$code" = 64 ]; then cat .nomos/comparison.log; fi
+  cat nomos-results/comparison.md 2>/dev/null || echo "The comparison ended with code $code. Repeat it in private for the details."
+  exit "$code"
+fi
+compare

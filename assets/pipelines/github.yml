@@ -34,20 +34,23 @@ jobs:
   scenarios:
     name: scenarios
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
         shard: [1, 2] # add numbers for more shards
     env:
       SHARD: ${{ matrix.shard }}
+      NOMOS_NODE_URL: ${{ vars.NOMOS_NODE_URL }}
     steps:
       #include github-checkout.yml
+          submodules: recursive
       #include github-install.yml
       - name: Run the scenarios
         env:
           SHARDS: ${{ strategy.job-total }}
         run: |
+          #include name-node.sh
           nomos-run run @TESTS@@CONFIG@ --shard "$SHARD/$SHARDS" --out "nomos-results/shard-$SHARD" --reporter github
       - name: Keep the run folders
         if: always()
@@ -94,7 +97,7 @@ jobs:
 
   #end
   # Compares the node of each proposed change with that of its base. It needs a command in NOMOS_NODE_BUILD that builds
-  # the node and then prints its path. The log can show how to stop nodes; the summary leaves that out.
+  # the node and then prints its path. A public log gets only the summary, which doesn't show how to stop nodes.
   compare:
     name: compare
     #if node
@@ -105,6 +108,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     env:
+      VISIBILITY: ${{ github.event.repository.visibility }}
       QUEUE_BASE: ${{ github.event.merge_group.base_sha }}
       NOMOS_COMPARE_BUDGET: ${{ vars.NOMOS_COMPARE_BUDGET }}
     steps:
@@ -128,6 +132,7 @@ jobs:
         run: |
           # A pull request is checked out as a merge into its target. The base in its event can be hours older than that.
           base=$(git rev-parse --verify "${QUEUE_BASE:-HEAD^1}")
+          visibility=${VISIBILITY:-}
           #include compare.sh
       - name: Remember this comparison
         if: always()
@@ -162,10 +167,12 @@ jobs:
 
   # Searches a node for bugs each night, once the variable NOMOS_NODE_URL has the address of its executable
   # or of a release (.tar.gz).
-  # Findings can show how to stop nodes, so switch this on only where logs and artifacts are private.
+  # Findings can show how to stop nodes, so this job doesn't run in a public repository.
   search:
     name: search
-    if: (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && vars.NOMOS_NODE_URL != ''
+    if: >-
+      (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && vars.NOMOS_NODE_URL != ''
+      && github.event.repository.visibility != 'public'
     runs-on: ubuntu-latest
     timeout-minutes: 350 # raise it with the budget; only your own runners allow more than 6 hours
     env:

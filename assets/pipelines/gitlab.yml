@@ -33,9 +33,13 @@ variables:
 nomos-run:scenarios:
   extends: .nomos-run
   parallel: 2 # the number of shards
-  timeout: 1h
+  timeout: 3h
   script:
     - |
+      if [ -z "${NOMOS_NODE_URL:-}" ] && [ -n "${NOMOS_NODE_BUILD:-}" ]; then
+        #include gitlab-rust.sh
+      fi
+      #include name-node.sh
       shard="${CI_NODE_INDEX:-1}"
       nomos-run run @TESTS@@CONFIG@ --shard "$shard/${CI_NODE_TOTAL:-1}" --out "nomos-results/shard-$shard"
   artifacts:
@@ -58,7 +62,7 @@ nomos-run:summary:
 
 #end
 # Compares the node of each proposed change with that of its base. It needs a command in NOMOS_NODE_BUILD that builds
-# the node and then prints its path. The log can show how to stop nodes; the summary leaves that out.
+# the node and then prints its path. A public log gets only the summary, which doesn't show how to stop nodes.
 nomos-run:compare:
   extends: .nomos-run
   rules:
@@ -76,19 +80,12 @@ nomos-run:compare:
       when: always
   script:
     - |
-      # The node's build downloads its circuits to this folder, and GitLab caches only what lies in the project.
-      [ -n "${XDG_CACHE_HOME:-}" ] || NOMOS_NODE_BUILD="export XDG_CACHE_HOME=\"\$PWD/.nomos/cache\"; $NOMOS_NODE_BUILD"
-      # The image has neither Rust nor Clang, which RocksDB needs.
-      if [ -f Cargo.toml ] && ! command -v cargo; then
-        apt-get update -qq
-        apt-get install -qq -y clang libclang-dev rustup
-        export CARGO_HOME="$PWD/.nomos/cargo"
-        cargo --version || rustup default stable
-      fi
+      #include gitlab-rust.sh
     - |
       # The first variable is set only if GitLab tests the merged result. Otherwise the base is the branch point.
       base=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}
       git cat-file -e "$base" 2>/dev/null || git fetch --quiet --depth=1 origin "$base"
+      visibility=${CI_PROJECT_VISIBILITY:-}
       #include compare.sh
   artifacts:
     when: always
@@ -98,12 +95,12 @@ nomos-run:compare:
 
 # Searches a node for bugs each night, once the variable NOMOS_NODE_URL has the address of its executable
 # or of a release (.tar.gz).
-# Findings can show how to stop nodes, so switch this on only where logs and artifacts are private.
+# Findings can show how to stop nodes, so this job doesn't run in a public repository.
 # It runs in the project's pipeline schedules.
 nomos-run:search:
   extends: .nomos-run
   rules:
-    - if: $CI_PIPELINE_SOURCE == "schedule" && $NOMOS_NODE_URL
+    - if: $CI_PIPELINE_SOURCE == "schedule" && $NOMOS_NODE_URL && $CI_PROJECT_VISIBILITY != "public"
   needs: []
   interruptible: false
   timeout: 3h # raise both limits with the budget; only your own runners allow more than 3 hours

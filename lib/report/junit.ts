@@ -1,6 +1,7 @@
 import { sumBy } from "../core/statistics/sum.ts";
 import { standingOf } from "../model/standing.ts";
 import { isSteps } from "../model/steps.ts";
+import { kindName } from "../model/traits.ts";
 import type { JudgedExpectation } from "../runner/record/judged.ts";
 import type { RunReport } from "../runner/record/run-report.ts";
 import { markedEnd, markedText } from "../scenario/suite/outcome.ts";
@@ -87,7 +88,17 @@ function suiteOf(report: WatchedRun): Suite {
   const suffix = markedEnd(report)?.state === "repeated" ? ` (repeated, ${runId}, ${startedAt})` : "";
   const tags = report.tags && { tags: report.tags.join(" ") };
   const clock = report.fastClockMs !== undefined && { clock: "fast" };
-  const properties = { runId, verdict, seed, deployer, nodeKind, profile, build, ...clock, ...tags };
+  const properties = {
+    runId,
+    verdict,
+    seed,
+    deployer,
+    nodeKind: kindName(nodeKind),
+    profile,
+    build,
+    ...clock,
+    ...tags,
+  };
   const ms = Date.parse(endedAt) - Date.parse(startedAt) || 0;
   return { name: name + suffix, timestamp: startedAt, ms, properties, cases: markedCases(report) };
 }

@@ -157,3 +157,29 @@ git -C lib/moved fetch -q origin HEAD && git -C lib/moved checkout -q FETCH_HEAD
     ["lib/gone/first lib/moved/first", "lib/moved/fork"],
   );
 });
+
+test("in a public repository, the comparison's log has only its summary, and the job keeps its exit code", async (t) => {
+  const { start, runJob } = await repository(t);
+  const failing =
+    "nomos-run() { echo a crash; mkdir nomos-results; echo summary >nomos-results/comparison.md; return 1; }";
+  for (const [job, branch, env] of [
+    [GITHUB, "merged", { VISIBILITY: "public" }],
+    [GITLAB, "change", { CI_MERGE_REQUEST_DIFF_BASE_SHA: start, CI_PROJECT_VISIBILITY: "public" }],
+  ] as const) {
+    const { code, stdout, stderr } = await runJob({ ...job, script: `${failing}\n${job.script}` }, branch, env);
+    assert.deepEqual([code, stdout, stderr.includes("a crash")], [1, "summary\n", false]);
+  }
+});
+
+test("the job of the scenarios tests the node that the build command makes, or says that it has none", async (t) => {
+  const { runJob } = await repository(t);
+  const scripts = [
+    jobs.scenarios.steps.find(({ run = "" }) => run.includes("--shard")).run,
+    parse(pipelineText("gitlab.yml", PROJECT))["nomos-run:scenarios"].script.join("\n"),
+  ];
+  for (const text of scripts) {
+    const job = { script: `nomos-run() { echo "tests $LOGOS_BLOCKCHAIN_NODE_BIN"; }\n${text}`, depth: 1 };
+    assert.match((await runJob(job, "main")).stdout, /^tests \/.*\/out\/node$/m);
+    assert.match((await runJob(job, "main", { NOMOS_NODE_BUILD: "" })).stdout, /test only the embedded node/);
+  }
+});

@@ -1,0 +1,10 @@
+if [ -n "${NOMOS_NODE_URL:-}" ]; then
+  #include fetch-node.sh
+  export LOGOS_BLOCKCHAIN_NODE_BIN="$PWD/.nomos/bin/node-under-test"
+elif [ -n "${NOMOS_NODE_BUILD:-}" ]; then
+  built=$(bash -eo pipefail -c "${NOMOS_NODE_BUILD//$'\r'/}")
+  LOGOS_BLOCKCHAIN_NODE_BIN=$(realpath -e "${built##*$'\n'}")
+  export LOGOS_BLOCKCHAIN_NODE_BIN
+else
+  echo "${GITHUB_ACTIONS:+::warning::}Neither NOMOS_NODE_URL nor NOMOS_NODE_BUILD is set, so the scenarios test only the embedded node, unless your files name another"
+fi
