@@ -21,8 +21,9 @@ import { systemClock as clock } from "../../lib/host/machine/system-clock.ts";
 import { keepHeapLean } from "../../lib/host/runtime/lean-heap.ts";
 import type { Cluster, RunningNode } from "../../lib/model/backend/cluster.ts";
 import type { RunEvent } from "../../lib/model/events/events.ts";
+import { feedIntervalMs } from "../../lib/model/evidence/measured.ts";
 import { createNodeClient } from "../../lib/nodes/client/node-client.ts";
-import { ClusterFeed, feedIntervalMs } from "../../lib/runner/feed/block-feed.ts";
+import { ClusterFeed } from "../../lib/runner/feed/block-feed.ts";
 import { Recorder } from "../../lib/runner/record/recorder.ts";
 import { eventually } from "../../test/support/eventually.ts";
 

@@ -1,7 +1,8 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { foldBench } from "../model/evidence/folds/bench.ts";
-import { aggregate } from "../model/evidence/folds/samples.ts";
+import { type BenchCase, foldBench } from "../model/evidence/folds/bench.ts";
+import { aggregate, measureAll } from "../model/evidence/folds/samples.ts";
+import { between, exactly, type Measured } from "../model/evidence/measured.ts";
 import { names } from "../model/evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Outcome } from "../model/verdict.ts";
@@ -9,6 +10,7 @@ import { positive } from "../plan/bounds.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./judging/bench-measure.ts";
 import { inWindow, listed, worstOutcome } from "./judging/judgements.ts";
+import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
 import { samplesFor } from "./judging/percentiles.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -97,7 +99,8 @@ export const bench: BuiltInExpectation<typeof schema> = {
       measured.filter(({ endpoint, phase }) => endpoint === wanted.endpoint && phase === wanted.phase);
     const checked = casesOf(options).flatMap((one) =>
       nodesOf(options, plan).map((node): { outcome: Outcome; p95: number; text: string } => {
-        const { samplesMs = [], failure } = of(one).find((each) => each.node === node) ?? {};
+        const own = of(one).find((each) => each.node === node);
+        const { samplesMs = [], failure } = own ?? {};
         const what = `${one.endpoint} of ${node} ${one.phase === "load" ? "under load" : "when idle"}`;
         const p95 = aggregate("p95", samplesMs) ?? 0;
         const failed = failure ? `; a request failed: ${failure}` : "";
@@ -105,8 +108,10 @@ export const bench: BuiltInExpectation<typeof schema> = {
           const text = `${what} has ${samplesMs.length} samples, but needs ${samplesFor(99)}${failed}`;
           return { outcome: "inconclusive", p95, text };
         }
-        const text = `${what} has a p95 of ${formatDuration(p95)}${failed}`;
-        return { outcome: p95 > (options.p95Ms ?? p95) ? "failed" : "passed", p95, text };
+        const bounded = (own && measureCase(own, "p95", options)) ?? exactly(p95);
+        const outcome = judgeLimit(bounded, "<=", options.p95Ms ?? Infinity);
+        const doubt = outcome === "inconclusive" ? `, ${blurText(bounded, formatDuration)}` : "";
+        return { outcome, p95, text: `${what} has a p95 of ${formatDuration(p95)}${doubt}${failed}` };
       }),
     );
     const outcome = worstOutcome(checked);
@@ -130,12 +135,36 @@ export const bench: BuiltInExpectation<typeof schema> = {
   results: {
     figures: (options) => metricsOf(options).map(({ name }) => name),
 
+    measure({ events }, _window, options) {
+      const cases = foldBench(events);
+      const metrics = metricsOf(options).map(({ name, endpoint, phase, over }) => {
+        const own = cases.filter((one) => one.endpoint === endpoint && one.phase === phase);
+        return [
+          name,
+          measureAll(
+            "max",
+            own.flatMap((one) => measureCase(one, over, options) ?? []),
+          ),
+        ];
+      });
+      return Object.fromEntries(metrics);
+    },
+
     margins(judgement) {
       const limited = Object.keys(judgement.figures).filter((name) => name.endsWith("P95Ms"));
       return marginsOf(limited.map((name) => [name, "at most", "p95Ms"]))(judgement);
     },
   },
 };
+
+/** A failed request loses the times of its whole round, and these may have been the slowest. */
+function measureCase({ samplesMs, failedRounds }: BenchCase, over: string, { samples }: Options): Measured | undefined {
+  const value = aggregate(over, samplesMs) ?? 0;
+  const lost = Array.from({ length: failedRounds * Math.ceil(samples / ROUNDS) }, () =>
+    between(0, value, Infinity, "unanswered"),
+  );
+  return measureAll(over, [...samplesMs.map(exactly), ...lost], value);
+}
 
 function limitText({ p95Ms }: Options): string {
   return p95Ms === null ? "" : `; a p95 of at most ${formatDuration(p95Ms)} is allowed`;

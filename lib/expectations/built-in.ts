@@ -9,7 +9,7 @@ import { compatibility } from "./compatibility.ts";
 import { conservation } from "./conservation.ts";
 import { convergence } from "./convergence.ts";
 import { coverage } from "./coverage.ts";
-import { blobLatencies, dataAvailability } from "./data-availability.ts";
+import { dataAvailability } from "./data-availability.ts";
 import { divergence } from "./divergence.ts";
 import { fairShare } from "./fair-share.ts";
 import { faultRecovery } from "./fault-recovery.ts";
@@ -26,7 +26,7 @@ import { oddRequests } from "./odd-requests.ts";
 import { operations } from "./operations.ts";
 import { createPromptness } from "./promptness.ts";
 import { promql } from "./promql.ts";
-import { arrivalSamples, propagation } from "./propagation.ts";
+import { propagation } from "./propagation.ts";
 import { resources } from "./resources.ts";
 import { sometimes } from "./sometimes.ts";
 import { steps } from "./steps.ts";
@@ -35,7 +35,6 @@ import { createThresholds } from "./thresholds.ts";
 import { transactionInclusion } from "./transaction-inclusion.ts";
 import { transactionLimit } from "./transaction-limit.ts";
 import { transactionThroughput } from "./transaction-throughput.ts";
-import { includedIn, inclusionSamples } from "./transactions/inclusion-time.ts";
 
 /** A plan gets its default checks in this order. */
 const CHECKS = {
@@ -75,14 +74,7 @@ const CHECKS = {
 
 // These two checks depend on the list of the other checks.
 const promptness = createPromptness(new Map<string, ExpectationKind>(Object.entries(CHECKS)));
-const thresholds = createThresholds(
-  new Map<string, ExpectationKind>(Object.entries({ ...CHECKS, promptness })),
-  new Map([
-    [transactionInclusion.kind, (evidence, window) => inclusionSamples(includedIn(evidence, window))],
-    [dataAvailability.kind, blobLatencies],
-    [propagation.kind, arrivalSamples],
-  ]),
-);
+const thresholds = createThresholds(new Map<string, ExpectationKind>(Object.entries({ ...CHECKS, promptness })));
 
 /** All built-in expectations, by kind. An expectation's name is its kind. */
 export const EXPECTATIONS = { ...CHECKS, promptness, thresholds } as const;

@@ -5,7 +5,7 @@
  * 2. It fails if the nodes don't share a chain within `withinMs` after a fault has ended. A fault that a later fault
  *    overtook isn't timed.
  * 3. It is inconclusive if the scenario has faults but none took effect and ended, or if the run ended before a fault's
- *    time limit.
+ *    time limit, or if the delay of polling may explain why the nodes were late.
  */
 
 import * as v from "valibot";
@@ -13,6 +13,7 @@ import { formatDuration } from "../core/duration.ts";
 import type { Behind } from "../model/evidence/folds/climb.ts";
 import { type Apart, type Convergence, foldConvergence } from "../model/evidence/folds/convergence.ts";
 import { FALSE_ALARM, foldStaleness, stalenessLimitMs } from "../model/evidence/folds/staleness.ts";
+import { between, pollGapMs, untilPolled } from "../model/evidence/measured.ts";
 import { atTime, counted, duration, names } from "../model/evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
@@ -22,6 +23,7 @@ import { aftermathOf } from "../workloads/faults/aftermath.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
+import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
@@ -86,7 +88,10 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   judge: inWindow((evidence, window, { withinMs, falseAlarm }) => {
     const all = foldConvergence(evidence.events, withinMs, window.closedSeq, keepsTies(evidence.plan));
     const own = all.filter(({ isOvertaken }) => !isOvertaken);
-    const late = own.filter((one) => took(one) > withinMs && window.closedAt >= one.endedAt + one.tiedMs + withinMs);
+    const outcomeOf = (one: Convergence) => judgeLimit(untilPolled(took(one), evidence.plan), "<=", withinMs);
+    const late = own.filter(
+      (one) => outcomeOf(one) === "failed" && window.closedAt >= one.endedAt + one.tiedMs + withinMs,
+    );
     const open = own.filter((one) => one.sharedAt === null && !late.includes(one));
     const shared = own.filter(({ sharedAt }) => sharedAt !== null);
     const slowest = Math.max(0, ...shared.map(took));
@@ -140,12 +145,24 @@ export const convergence: BuiltInExpectation<typeof schema> = {
       const summary = `the window closed before ${counted(open.length, "fault")} had been over for ${formatDuration(withinMs)}`;
       return result("inconclusive", summary);
     }
-    const summary = `all nodes shared a chain again after each of ${faults}, the slowest after ${duration(slowest)}; ${limit}`;
-    return result("passed", summary);
+    const facts = `all nodes shared a chain again after each of ${faults}, the slowest after ${duration(slowest)}`;
+    if (slowest <= withinMs) return result("passed", `${facts}; ${limit}`);
+    return result("inconclusive", `${facts}, ${blurText(untilPolled(slowest, evidence.plan), duration)}`, limit);
   }),
 
   results: {
     figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
+    measure({ plan, judgementOf }) {
+      const { slowestMs, longestLagMs, faults, overtaken, converged } = judgementOf("convergence")?.figures ?? {};
+      const [lagMs, gapMs] = [Number(longestLagMs), pollGapMs(plan)];
+      // The slowest recovery is unknown if the nodes weren't seen to converge after some fault.
+      const isWhole = Number(faults) === Number(overtaken) + Number(converged);
+      return {
+        slowestMs: { ...untilPolled(Number(slowestMs), plan), ...(!isWhole && { most: Infinity }) },
+        // A poll shows both the start and the end of a lag late.
+        longestLagMs: between(Math.max(0, lagMs - gapMs), lagMs, lagMs + gapMs, "polled"),
+      };
+    },
     metricBrokenBy: { "not-converged": "slowestMs", "node-fell-behind": "longestLagMs" },
     margins: marginsOf([
       ["slowestMs", "at most", "withinMs", "lag"],

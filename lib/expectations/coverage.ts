@@ -18,6 +18,7 @@ import { cutLinks, type Obstacle } from "../model/evidence/folds/reach.ts";
 import { Timeline } from "../model/evidence/folds/timeline.ts";
 import { foldUnfinishedUpgrades, type PlannedChange } from "../model/evidence/folds/upgrades.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
+import { exactly, untilPolled } from "../model/evidence/measured.ts";
 import type { Span } from "../model/evidence/span.ts";
 import { counted, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -110,6 +111,13 @@ export const coverage: BuiltInExpectation<typeof schema> = {
 
   results: {
     figures: () => ["planned", "skipped", "skippedPercent", "outages", "longestOutageMs"],
+    measure({ plan, judgementOf }) {
+      const { planned, skipped, longestOutageMs } = judgementOf("coverage")?.figures ?? {};
+      return {
+        skippedPercent: exactly((100 * Number(skipped)) / (Number(planned) || 1)),
+        longestOutageMs: untilPolled(Number(longestOutageMs), plan),
+      };
+    },
     margins: marginsOf([
       ["skippedPercent", "at most", "maxSkippedPercent"],
       ["longestOutageMs", "at most", "maxOutageMs"],

@@ -11,11 +11,12 @@
 import * as v from "valibot";
 import { sumBy } from "../core/statistics/sum.ts";
 import { type BlobLife, foldBlobs } from "../model/evidence/folds/blobs.ts";
-import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";
+import { latencyOf, MAX_UNHEALTHY_PERCENT, measureLatency } from "../model/evidence/folds/start.ts";
 import { Timeline } from "../model/evidence/folds/timeline.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
 import { LATENCY_METRICS, latencyMetrics } from "../model/evidence/latency.ts";
+import type { Sample } from "../model/evidence/measured.ts";
 import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
@@ -37,7 +38,6 @@ import { outsideOutages } from "./judging/fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText } from "./judging/judgements.ts";
 import { lateIn, tooMany, violated } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
-import type { Sample } from "./judging/percentiles.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { readBack, sampleBlobs } from "./read-back.ts";
@@ -101,6 +101,7 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
       "sampledOutOfReach",
       "survivorSets",
     ],
+    latencies: blobLatencies,
     metricBrokenBy: { "blobs-not-included": "includedPercent", "blobs-not-read": "readPercent" },
     margins: marginsOf([
       ["includedPercent", "at least", "minIncludedPercent", "lost-blobs"],
@@ -194,7 +195,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
       readBack: read.length,
       readPercent,
       badShares: bad.length,
-      ...latencyMetrics(included.map(latencyOf)),
+      ...latencyMetrics(included.map((life) => latencyOf(life, evidence.events))),
       ...shareMetrics(asked),
       ...samples.figures,
     },
@@ -253,12 +254,12 @@ function whyInconclusive(channels: number, sent: number, unread: number, unhealt
 }
 
 /** Returns the latency of each blob in the chain, and the node that dispersed it. */
-export function blobLatencies({ events }: Evidence, window: Window): readonly Sample[] {
-  const { blobs } = foldBlobs(events, window.closedSeq);
+function blobLatencies(evidence: Evidence, window: Window): readonly Sample[] {
+  const { blobs } = foldBlobs(evidence.events, window.closedSeq);
   return blobs
     .filter((life) => wasSent(life) && life.block !== null)
     .map((life) => ({
-      value: latencyOf(life),
+      ...measureLatency(life, evidence, window),
       node: life.dispersed?.node,
       of: `blob ${life.dispersed?.blob} (${life.workload} ${life.n})${life.dispersed ? `, dispersed by ${life.dispersed.node}` : ""}`,
     }));

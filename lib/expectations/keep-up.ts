@@ -28,6 +28,7 @@ import { notNegative, positive } from "../plan/bounds.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
 import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
+import { blurText, judgeLimit } from "./judging/limits.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** Busy nodes miss requests and messages for a few seconds. The default limit on a lag is this time plus some slots. */
@@ -99,7 +100,10 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   observing: {
     suspects: suspectsIn((evidence, window, options) => {
       const found = foldLags(evidence, window, options);
-      if (found.lags.some((lag) => lagMs(lag) > options.withinMs) || hasStalled(evidence, window, found, options))
+      if (
+        judgeLimit(found.longest, "<=", options.withinMs) === "failed" ||
+        hasStalled(evidence, window, found, options)
+      )
         return null;
       const isStill = chanceOfNoBlock(evidence, window, found.grewAt) <= SUSPECT_GAP;
       const nodes = isStill ? [...found.running.keys()] : found.behind;
@@ -113,6 +117,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
 
   results: {
     figures: () => ["nodes", "behind", "longestLagMs"],
+    measure: (evidence, window, options) => ({ longestLagMs: foldLags(evidence, window, options).longest }),
     topics: ["stalls"],
     kindsOfViolation: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? NODE_BEHIND : "standstill"]),
   },
@@ -122,12 +127,13 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   const { events } = evidence;
   const { blocks, withinMs } = options;
   const found = foldLags(evidence, window, options);
-  const late = found.lags.filter((lag) => lagMs(lag) > withinMs);
-  const [longest] = found.lags;
+  const { longest } = found;
+  const outcome = judgeLimit(longest, "<=", withinMs);
+  const late = outcome === "failed" ? found.lags.filter((lag) => lagMs(lag) > withinMs) : [];
   const figures = {
     nodes: found.compared.size,
     behind: late.length,
-    longestLagMs: longest ? Math.round(lagMs(longest)) : 0,
+    longestLagMs: Math.round(longest.value),
   };
   const result = resultWith({ figures, limits: { blocks, withinMs }, findings: listed(late.map(lagText)) });
   const far = `more than ${counted(blocks, "block")} behind`;
@@ -153,6 +159,8 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   const forked = found.forked.length === 0 ? "" : `; ${some(found.forked)} finalised another branch`;
   if (figures.nodes === 0)
     return notJudged(`no two nodes could be compared, and the chain didn't stall${forked}`, figures);
+  if (outcome === "inconclusive")
+    return result(outcome, `the longest lag was ${seconds(longest.value)}, ${blurText(longest, seconds)}`, allowed);
   const lag =
     figures.longestLagMs === 0
       ? `none stayed ${far}`

@@ -136,7 +136,7 @@ export const liveness: BuiltInExpectation<typeof schema> = {
     metricBrokenBy: { "gap-too-long": "longestGap", "too-few-blocks": "blocks" },
     margins: marginsOf([
       ["longestGap", "at most", "longestGap", "gaps"],
-      ["blocks", "at least", "minimumBlocks", "gaps"],
+      ["blocks", "at least", "minimumBlocks", "gaps", "expectedBlocks"],
     ]),
   },
 };

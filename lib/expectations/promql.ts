@@ -3,7 +3,7 @@
  *
  * 1. A rule fails if complete answers show a series beyond its limit for `forMs`.
  * 2. A rule is inconclusive if only incomplete answers show that, or if the answers were missing or empty for too much
- *    of the run.
+ *    of the run, or if an excess may have lasted for `forMs` between the answers.
  * 3. The check's outcome is the worst outcome of its rules.
  */
 
@@ -22,8 +22,9 @@ import type { ValidationError } from "../model/validation-error.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import { inWindow, listed, summarise, worstOutcome } from "./judging/judgements.ts";
+import { COMPARISONS, keepsTo } from "./judging/limits.ts";
 import { comparisonMargins } from "./judging/margins.ts";
-import { COMPARISONS, keepsTo, worstValue } from "./judging/threshold.ts";
+import { worstValue } from "./judging/threshold.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const rule = v.strictObject({
@@ -110,7 +111,14 @@ export const promql: BuiltInExpectation<typeof schema> = {
         decisive.map((one) => `${ruleText(one)}: ${one.texts[0]}`),
       ),
       figures: Object.fromEntries(checked.map(({ query, worst }) => [query, worst])),
-      limits: Object.fromEntries(rules.map(({ query, op, limit }) => [`${query} ${op}`, limit])),
+      // A rule that allows an excess for some time has no margin, because its worst value doesn't say how near it came
+      // to failing.
+      limits: Object.fromEntries(
+        checked.map(({ query, op, limit, forMs, outcome: own }) => [
+          `${query} ${op}${forMs > 0 && own !== "failed" ? " (lasting)" : ""}`,
+          limit,
+        ]),
+      ),
       findings: outcome === "passed" ? [] : listed(decisive.flatMap(({ texts }) => texts)),
     };
   }),
@@ -215,6 +223,11 @@ function check(
   }
   const seenMs = (useful.at(-1)?.t ?? 0) - (useful[0]?.t ?? 0);
   if (seenMs < checked.forMs) return inconclusive(`it was observed for only ${duration(seenMs)}`);
+  const mostMs = longestBeyondMs(checked, complete, window);
+  if (mostMs > 0 && mostMs >= checked.forMs) {
+    const why = `it was ${worst} at worst, and may have stayed beyond the limit for up to ${duration(mostMs)} between two queries`;
+    return inconclusive(`${why}; a longer time in the option for would decide`);
+  }
   return { outcome: "passed", worst, texts: [`it was ${worst} at worst`] };
 }
 
@@ -233,6 +246,19 @@ function violations({ op, limit, forMs }: Rule, answers: readonly Answer[]): str
     }
   }
   return [...broken.values()];
+}
+
+/** Returns the longest time from the last answer before a series went beyond the limit to the first one after it. */
+function longestBeyondMs({ op, limit }: Rule, answers: readonly Answer[], window: Window): number {
+  let [mostMs, before] = [0, window.openedAt];
+  let since = new Map<string, number>();
+  for (const { t, values } of [...answers, { t: window.closedAt, values: {} }]) {
+    for (const from of since.values()) mostMs = Math.max(mostMs, t - from);
+    const beyond = Object.entries<number>(values).filter(([, value]) => !keepsTo(value, op, limit));
+    since = new Map(beyond.map(([series]) => [series, since.get(series) ?? before]));
+    before = t;
+  }
+  return mostMs;
 }
 
 function whyEmpty({ query }: Rule, answers: readonly Answer[]): string {

@@ -5,41 +5,45 @@
  * 2. Among the other nodes, it finds the links that deliver no blocks.
  * 3. Each such node or link fails the check, unless it matches a known bug.
  * 4. Trouble of the machine makes the failure inconclusive, unless one of the losses is certain despite that trouble.
+ * 5. A loss above a limit that the user wrote is inconclusive if it may be chance.
  */
 
 import * as v from "valibot";
 import { largest, smallest } from "../core/statistics/extremes.ts";
 import { type Arrival, foldArrivals } from "../model/evidence/folds/arrivals.ts";
 import { type BlockFate, foldBlockFates } from "../model/evidence/folds/block-fates.ts";
-import { foldChain } from "../model/evidence/folds/chain.ts";
+import { type ChainEvidence, foldChain } from "../model/evidence/folds/chain.ts";
 import { NO_LEADER } from "../model/evidence/folds/leaders.ts";
 import { excused, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
-import { foldReorganisations } from "../model/evidence/folds/reorganisations.ts";
+import { measureReorganisations } from "../model/evidence/folds/reorganisations.ts";
 import { aggregate } from "../model/evidence/folds/samples.ts";
 import { slotStart, type Window } from "../model/evidence/folds/window.ts";
 import { GRACES } from "../model/evidence/graces.ts";
 import { type DeadLink, judgeLinks, type Turn } from "../model/evidence/judgement/dead-links.ts";
-import { judgeLostBlocks, type Lost, type Unheard } from "../model/evidence/judgement/lost-blocks.ts";
+import { type Excess, judgeLostBlocks, type Lost, type Unheard } from "../model/evidence/judgement/lost-blocks.ts";
+import { between, type Sample } from "../model/evidence/measured.ts";
 import { counted, duration } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { fullOccupancy } from "../model/stake.ts";
 import type { Judgement, Violation } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import { inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
+import { conclude, inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
 import { KnownFaults } from "./judging/known-faults.ts";
-import type { Sample } from "./judging/percentiles.ts";
+import { casesToProve } from "./judging/limits.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { restartFinder } from "./transactions/transaction-spread.ts";
 
 /** A suspect node is watched for this many mean block intervals. That is enough evidence in a five-node network. */
 const WATCHED_BLOCKS = 100;
+const USUAL_LOST_PERCENT = 10;
 
 /** Options for checking that every node's blocks reach the chain. */
 const schema = v.strictObject({
   /**
    * Percentage of its blocks that a healthy node may lose, not counting those lost to competing blocks or to faults.
+   * If you change it, a higher loss never passes.
    */
-  maxLostPercent: v.optional(percent, 10),
+  maxLostPercent: v.optional(percent, USUAL_LOST_PERCENT),
   /** Highest probability that a healthy network fails this check by chance. */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1)), 1e-6),
   /** Time after a fault during which lost blocks are still tolerated. `--profile` leaves this time unchanged. */
@@ -74,7 +78,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
       const chain = foldChain(events, window.closedSeq);
       const fates = foldBlockFates(events, chain, window);
       let arrivals: readonly Arrival[] | undefined;
-      const ways = () => (arrivals ??= foldArrivals({ events, plan }, chain, window));
+      const ways = () => (arrivals ??= withoutRivals(foldArrivals({ events, plan }, chain, window)));
       const blocks = { ...chain, fates, arrivals: ways };
       const { unheard, suspects } = judgeLostBlocks(evidence, window, blocks, options);
       const links = judgeLinks(evidence, window, blocks, options);
@@ -93,48 +97,68 @@ export const propagation: BuiltInExpectation<typeof schema> = {
       ...["blocks", "blocksLost", "arrivalP50Ms", "arrivalP95Ms", "arrivalMaxMs"],
       ...["reorgsDepth1", "reorgsDepth2", "reorgsDeeper", "deepestReorg"],
     ],
+    latencies: (evidence, window) =>
+      duringDrive(foldArrivals(evidence, foldChain(evidence.events, window.closedSeq), window), evidence, window).map(
+        sampleOf,
+      ),
+    measure(evidence, window) {
+      const chain = foldChain(evidence.events, window.closedSeq);
+      const fates = foldBlockFates(evidence.events, chain, window);
+      const lost = fates.filter(({ loss }) => loss).length;
+      // A node that doesn't tell of its blocks in the chain doesn't tell of its lost ones either.
+      const untold = blocksIn(chain, window) > fates.length - lost ? Infinity : 0;
+      return {
+        blocks: between(fates.length, fates.length, fates.length + untold, "anonymous"),
+        blocksLost: between(lost, lost, lost + untold, "anonymous"),
+        ...measureReorganisations(evidence, chain, window),
+      };
+    },
     topics: ["unheard-nodes"],
   },
 };
 
-/** Returns how long each block took to each node, for thresholds. */
-export function arrivalSamples({ events, plan }: Evidence, window: Window): readonly Sample[] {
-  const arrivals = foldArrivals({ events, plan }, foldChain(events, window.closedSeq), window);
-  return arrivals.map((one) => ({
-    value: wayMs(one),
-    of: `for the block of slot ${one.block.slot} from ${one.from[0]} to ${one.node}`,
-    node: one.node,
-  }));
+/** Ties are judged by the times at which nodes showed blocks, and these say nothing about a block with a rival. */
+function withoutRivals(arrivals: readonly Arrival[]): readonly Arrival[] {
+  return arrivals.filter(({ hasRival }) => !hasRival);
 }
 
-function wayMs({ t, madeAt }: Arrival): number {
-  return Math.round(t - madeAt);
+/** Leaves out the blocks after the drive. Links are healed and idle then, so they would make the network look faster. */
+function duringDrive(arrivals: readonly Arrival[], { events }: Evidence, window: Window): readonly Arrival[] {
+  const until = events.find((event) => event.type === "stage.ended" && event.stage === "drive")?.t ?? Infinity;
+  return arrivals.filter(({ block }) => slotStart(window, block.slot) <= until);
+}
+
+function sampleOf({ way, block, from, node }: Arrival): Sample {
+  return { ...way, of: `for the block of slot ${block.slot} from ${from[0]} to ${node}`, node };
+}
+
+function blocksIn({ canonical }: ChainEvidence, { fromSlot, toSlot }: Window): number {
+  return canonical.filter(({ slot }) => slot >= fromSlot && slot <= toSlot).length;
 }
 
 function judge(evidence: Evidence, window: Window, options: Options): Judgement {
   const { events, plan } = evidence;
   const chain = foldChain(events, window.closedSeq);
-  const arrivals = foldArrivals({ events, plan }, chain, window);
+  const everyArrival = foldArrivals({ events, plan }, chain, window);
+  const arrivals = withoutRivals(everyArrival);
   const fates = foldBlockFates(events, chain, window);
-  const depths = foldReorganisations(events, chain.blocks, window.closedSeq)
-    .filter(({ t }) => t >= window.openedAt)
-    .map(({ depth }) => depth);
-  const ways = arrivals.map(wayMs);
+  const reorganisations = Object.entries(measureReorganisations(evidence, chain, window));
+  const timed = everyArrival.filter(({ isStreamed, hasRival }) => isStreamed || !hasRival);
+  const ways = duringDrive(timed, evidence, window).map(({ way }) => way.value);
   const figures = {
     blocks: fates.length,
     blocksLost: fates.filter(({ loss }) => loss).length,
     arrivalP50Ms: aggregate("p50", ways),
     arrivalP95Ms: aggregate("p95", ways),
     arrivalMaxMs: aggregate("max", ways),
-    reorgsDepth1: depths.filter((depth) => depth === 1).length,
-    reorgsDepth2: depths.filter((depth) => depth === 2).length,
-    reorgsDeeper: depths.filter((depth) => depth > 2).length,
-    deepestReorg: largest(depths, 0),
+    ...Object.fromEntries(reorganisations.map(([name, { value }]) => [name, value])),
   };
   const limits = { maxLostPercent: options.maxLostPercent, falseAlarm: options.falseAlarm };
   const blocks = { ...chain, fates, arrivals: () => arrivals };
   const faults = new KnownFaults(evidence);
-  const all = judgeLostBlocks(evidence, window, blocks, options).unheard;
+  // Only the default limit has a margin for losses that may be chance.
+  const findsExcess = options.maxLostPercent !== USUAL_LOST_PERCENT;
+  const { unheard: all, excesses } = judgeLostBlocks(evidence, window, blocks, { ...options, findsExcess });
   // If no peer receives a node's blocks, its links aren't reported separately.
   const allDead = judgeLinks(evidence, window, blocks, options).dead.filter(
     ({ from, to }) => !all.some(({ node }) => node === from || node === to),
@@ -157,7 +181,6 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
     const trouble = [...unheard, ...dead].some(({ isCertain }) => isCertain) ? [] : foldMachineTrouble(events);
     return excused({ outcome: "failed", summary, figures, limits, findings, ...known }, trouble);
   }
-  const inWindowed = chain.canonical.filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot).length;
   const kept = figures.blocks - figures.blocksLost;
   const { arrivalP50Ms: p50, arrivalP95Ms: p95 } = figures;
   const way =
@@ -165,11 +188,17 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
       ? "no block's way to another node was measured"
       : `blocks reached the nodes within ${duration(p50)} (p50) and ${duration(p95)} (p95)`;
   const broken = [...all.map(unheardText), ...listed(allDead.map(deadText))];
-  const heard = broken.length > 0 ? broken : [keptText(kept, figures.blocks, inWindowed - kept)];
+  const heard = broken.length > 0 ? broken : [keptText(kept, figures.blocks, blocksIn(chain, window) - kept)];
   const summary = [...heard, way].join("; ");
-  const hasNothingTravelled = ways.length === 0 && (figures.blocks === 0 || evidence.plan.topology.nodes.length === 1);
+  const hasNothingTravelled = timed.length === 0 && (figures.blocks === 0 || evidence.plan.topology.nodes.length === 1);
   if (hasNothingTravelled) return { ...notJudged(summary, figures), limits };
-  return { outcome: "passed", summary, figures, limits, findings: [], ...known };
+  const [doubt = null] = excesses.map((one) => excessText(one, options, plan.topology.nodes.length));
+  return { ...conclude(false, doubt, summary), figures, limits, findings: [], ...known };
+}
+
+function excessText({ node, lost, of }: Excess, { maxLostPercent, falseAlarm }: Options, nodes: number): string {
+  const needed = casesToProve(lost / of, maxLostPercent / 100, falseAlarm / nodes);
+  return `${node} lost ${lost} of ${counted(of, "block")}, and at most ${maxLostPercent} % are allowed; about ${needed} of its blocks would tell that from chance`;
 }
 
 /**

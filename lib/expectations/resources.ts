@@ -1,13 +1,16 @@
 import * as v from "valibot";
-import { largest } from "../core/statistics/extremes.ts";
-import type { EventOf, RunEvent } from "../model/events/events.ts";
-import { MIB, type UsageMeasure } from "../model/evidence/folds/samples.ts";
+import type { EventOf } from "../model/events/events.ts";
+import { measureAll, type UsageMeasure } from "../model/evidence/folds/samples.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
+import { exactly, type Measured } from "../model/evidence/measured.ts";
 import { counted, names } from "../model/evidence/text.ts";
+import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
 import { conclude, inWindow, listed, undecided } from "./judging/judgements.ts";
+import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
-import { recordUsage } from "./judging/poll-nodes.ts";
+import { eventsByNode, peakMemory } from "./judging/node-figures.ts";
+import { recordUsage, sampleUsage } from "./judging/poll-nodes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const limit = v.optional(v.nullable(positive), null);
@@ -17,7 +20,7 @@ const schema = v.strictObject({
   maxCpuPercent: limit,
   /** Peak resident memory. */
   maxResidentMiB: limit,
-  /** Memory that is not shared with other processes. */
+  /** Peak of the memory that is not shared with other processes. */
   maxPrivateMiB: limit,
 });
 type Options = v.InferOutput<typeof schema>;
@@ -60,28 +63,33 @@ export const resources: BuiltInExpectation<typeof schema> = {
 
   observing: {
     observe: (ctx) => recordUsage(ctx),
+    collect: sampleUsage,
   },
 
-  judge: inWindow(({ plan, events }, window, options) => {
-    const usage = foldUsage(events, window);
-    const nodes = plan.topology.nodes.map(({ name }) => name);
+  judge: inWindow((evidence, window, options) => {
+    const usage = foldUsage(evidence, window);
+    const nodes = evidence.plan.topology.nodes.map(({ name }) => name);
     const unseen = nodes.filter((name) => !usage.has(name));
     if (unseen.length === nodes.length) return undecided("the backend doesn't report the nodes' resource use");
     const measured = limited(options).map(({ option, name, unit }) => {
       const limit = options[option] ?? Number.POSITIVE_INFINITY;
-      const found = [...usage].map(([node, { [name]: value }]) => ({
-        value,
-        text: `${node} used ${value.toFixed(1)} ${unit}, at most ${limit} allowed`,
+      const found = [...usage].map(([node, { [name]: used }]) => ({
+        used,
+        outcome: judgeLimit(used, "<=", limit),
+        text: `${node} used ${used.value.toFixed(1)} ${unit}, at most ${limit} allowed`,
       }));
-      const most = found.reduce((best, one) => (one.value > best.value ? one : best));
-      return { option, name, limit, most, over: found.filter(({ value }) => value > limit) };
+      const most = found.reduce((best, one) => (one.used.value > best.used.value ? one : best));
+      return { option, name, limit, most, found };
     });
-    const findings = measured.flatMap(({ over }) => over.map(({ text }) => text));
+    const all = measured.flatMap(({ found }) => found);
+    const findings = all.filter(({ outcome }) => outcome === "failed").map(({ text }) => text);
+    const open = all.find(({ outcome }) => outcome === "inconclusive");
+    const blurred = open ? `${open.text}, ${blurText(open.used, (value) => value.toFixed(1))}` : null;
     const missing = `${counted(unseen.length, "node")} ${unseen.length === 1 ? "was" : "were"} not measured: ${names(unseen)}`;
     const facts = measured.map(({ most }) => most.text).join("; ");
     return {
-      ...conclude(findings.length > 0, unseen.length > 0 ? missing : null, facts),
-      figures: Object.fromEntries(measured.map(({ name, most }) => [name, Number(most.value.toFixed(2))])),
+      ...conclude(findings.length > 0, unseen.length > 0 ? missing : blurred, facts),
+      figures: Object.fromEntries(measured.map(({ name, most }) => [name, Number(most.used.value.toFixed(2))])),
       limits: Object.fromEntries(measured.map(({ option, limit }) => [option, limit])),
       findings: listed(findings),
     };
@@ -89,6 +97,18 @@ export const resources: BuiltInExpectation<typeof schema> = {
 
   results: {
     figures: (options) => limited(options).map(({ name }) => name),
+    measure(evidence, window) {
+      const usage = [...foldUsage(evidence, window).values()];
+      return Object.fromEntries(
+        MEASURES.map(({ name }) => [
+          name,
+          measureAll(
+            "max",
+            usage.map((one) => one[name]),
+          ),
+        ]),
+      );
+    },
     margins: marginsOf(MEASURES.map(({ name, option }) => [name, "at most", option])),
   },
 };
@@ -97,30 +117,27 @@ function limited(options: Options) {
   return MEASURES.filter(({ option }) => options[option] !== null);
 }
 
-type NodeUsage = Readonly<Record<UsageMeasure, number>>;
+type NodeUsage = Readonly<Record<UsageMeasure, Measured>>;
 
 /**
  * Returns the mean processor use and peak memory use of each measured node. A process that starts within the window
  * counts from its start.
  */
-function foldUsage(events: readonly RunEvent[], window: Window): ReadonlyMap<string, NodeUsage> {
-  const samples = events
-    .filter((event) => event.type === "node.usage")
-    .filter(({ t, seq }) => t >= window.openedAt && seq < window.closedSeq);
-  const startedAt = new Map(
-    events.filter((event) => event.type === "node.started").map(({ node, start, t }) => [`${node} ${start}`, t]),
-  );
+function foldUsage(evidence: Evidence, window: Window): ReadonlyMap<string, NodeUsage> {
+  const byNode = eventsByNode(evidence, window);
   const usage = new Map<string, NodeUsage>();
-  for (const [node, own] of Map.groupBy(samples, (sample) => sample.node)) {
+  for (const { name: node } of evidence.plan.topology.nodes) {
+    const own = byNode.get(node) ?? [];
+    const starts = own.filter((event) => event.type === "node.started");
     let cpu = 0;
     let watched = 0;
     let last: EventOf<"node.usage"> | undefined;
-    for (const sample of own) {
-      const began = startedAt.get(`${node} ${sample.start}`) ?? Number.NEGATIVE_INFINITY;
+    for (const sample of own.filter((event) => event.type === "node.usage")) {
+      const began = starts.find(({ start }) => start === sample.start)?.t;
       if (last?.start === sample.start) {
         cpu += sample.cpuSeconds - last.cpuSeconds;
         watched += (sample.t - last.t) / 1_000;
-      } else if (began >= window.openedAt) {
+      } else if (began !== undefined) {
         cpu += sample.cpuSeconds;
         watched += (sample.t - began) / 1_000;
       }
@@ -128,9 +145,9 @@ function foldUsage(events: readonly RunEvent[], window: Window): ReadonlyMap<str
     }
     if (watched === 0) continue;
     usage.set(node, {
-      cpuPercent: (100 * cpu) / watched,
-      residentMiB: largest(own.map(({ residentBytes }) => residentBytes)) / MIB,
-      privateMiB: largest(own.map(({ privateBytes }) => privateBytes)) / MIB,
+      cpuPercent: exactly((100 * cpu) / watched),
+      residentMiB: peakMemory(own, "residentMiB"),
+      privateMiB: peakMemory(own, "privateMiB"),
     });
   }
   return usage;

@@ -1,6 +1,7 @@
 import { largest } from "../core/statistics/extremes.ts";
 import { foldFaults } from "../model/evidence/folds/faults.ts";
 import { failedCheck, failedStep, foldSteps, type StepLife, stepName } from "../model/evidence/folds/steps.ts";
+import { untilPolled } from "../model/evidence/measured.ts";
 import { counted, seconds } from "../model/evidence/text.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Violation } from "../model/verdict.ts";
@@ -64,6 +65,10 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
 
   results: {
     figures: () => ["steps", "passed", "longestMs"],
+    // A step that waits for the nodes ends when a poll shows the change.
+    measure: ({ plan, judgementOf }) => ({
+      longestMs: untilPolled(Number(judgementOf(STEPS)?.figures["longestMs"]), plan),
+    }),
 
     kindsOfViolation(_, { events }) {
       const failed = failedCheck(events);

@@ -3,40 +3,42 @@
  *
  * 1. Each limit takes its value from another check's figures, from the samples of custom code, or from each node's
  *    samples.
- * 2. A limit fails if its value is beyond it. It is inconclusive if the value is missing, or if a percentile has too
- *    few samples.
+ * 2. A limit passes if it holds within all the bounds of its value, and fails if it holds nowhere within them. It is
+ *    inconclusive otherwise, and also if the value is missing, or if a percentile has too few samples.
  * 3. A limit can't pass if its samples stopped early, or if its figure comes from a check that judged nothing.
  * 4. The check's outcome is the worst outcome of its limits.
  */
 
 import * as v from "valibot";
 import { formatDuration, parseDuration } from "../core/duration.ts";
-import { aggregate, metricSamples, usageSamples } from "../model/evidence/folds/samples.ts";
+import { measureAll } from "../model/evidence/folds/samples.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
+import { between, exactly, type Measured, type Sample } from "../model/evidence/measured.ts";
 import { atTime } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
+import type { RunContext } from "../model/run-context.ts";
 import type { Detail, Metric, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
-
+import { recordApplied } from "./judging/follow-streams.ts";
 import { inWindow, listed, summarise, worstOutcome } from "./judging/judgements.ts";
+import { COMPARISONS, keepsTo } from "./judging/limits.ts";
 import { comparisonMargins } from "./judging/margins.ts";
+import { eventsByNode, measureMetric, measureUsage, metricsFor } from "./judging/node-figures.ts";
 import {
   judgePercentile,
   minSamples,
   type PercentileLimit,
   type PercentileResult,
-  type Sample,
   worstText,
 } from "./judging/percentiles.ts";
-import { recordMetrics, recordUsage } from "./judging/poll-nodes.ts";
+import { recordMetrics, recordUsage, sampleMetrics, sampleUsage } from "./judging/poll-nodes.ts";
 import { hasStoppedLooking } from "./judging/stopped-looking.ts";
 import {
-  COMPARISONS,
   type Known,
-  keepsTo,
   latencyPercent,
   measuresNodes,
+  needsStreams,
   nodeOf,
   percentOf,
   readSubject,
@@ -75,19 +77,12 @@ interface Checked {
   readonly worst?: string;
 }
 
-/** Functions that return the samples behind an expectation's latency metrics, by kind. */
-export type Latencies = ReadonlyMap<string, (evidence: Evidence, window: Window) => readonly Sample[]>;
-
 /**
  * Expects that metrics of other expectations, metrics of nodes and of custom workloads or expectations, and the nodes'
  * resource use stay within the scenario's limits.
  * @param factories expectations whose metrics can be limited, by kind
- * @param latencies the samples behind the percentiles among these metrics
  */
-export function createThresholds(
-  factories: Known,
-  latencies: Latencies = new Map(),
-): BuiltInExpectation<typeof schema> {
+export function createThresholds(factories: Known): BuiltInExpectation<typeof schema> {
   return {
     kind: "thresholds",
     rule: "metrics are within your limits",
@@ -129,16 +124,23 @@ export function createThresholds(
 
     observing: {
       async observe(ctx, { limits }) {
-        const subjects = limits.map(({ subject }) => readSubject(subject)).filter((subject) => "kind" in subject);
-        const metrics = subjects.flatMap((subject) => (subject.kind === "metric" ? subject.metric : []));
-        // The resources expectation already records the usage, if the plan has it.
-        const needsUsage = subjects.some(({ kind }) => kind === "usage") && !ctx.plan.expectations.some(measuresNodes);
-        await Promise.all([metrics.length > 0 && recordMetrics(ctx, metrics), needsUsage && recordUsage(ctx)]);
+        const { metrics, usage, streams } = evidenceFor(limits, ctx);
+        await Promise.all([
+          metrics.length > 0 && recordMetrics(ctx, metrics),
+          usage && recordUsage(ctx),
+          streams && recordApplied(ctx),
+        ]);
+      },
+
+      // The last sample shows what has been counted since the last regular one.
+      async collect(ctx, { limits }) {
+        const { metrics, usage } = evidenceFor(limits, ctx);
+        await Promise.all([metrics.length > 0 && sampleMetrics(ctx, metrics), usage && sampleUsage(ctx)]);
       },
     },
 
     judge: inWindow((evidence, window, { limits, minSamples }) => {
-      const checked = limits.map((limit) => ({ limit, ...check(limit, { evidence, window, minSamples, latencies }) }));
+      const checked = limits.map((limit) => ({ limit, ...check(limit, { evidence, window, minSamples, factories }) }));
       const outcome = worstOutcome(checked);
       const broken = checked.filter((one) => one.outcome === "failed");
       const results = checked
@@ -169,6 +171,17 @@ export function createThresholds(
       figures: () => [],
       margins: (judgement) => comparisonMargins(judgement, topicOf),
     },
+  };
+}
+
+/** Returns what this check has to record for its limits. */
+function evidenceFor(limits: readonly ThresholdLimit[], { plan }: RunContext) {
+  const subjects = limits.map(({ subject }) => readSubject(subject)).filter((subject) => "kind" in subject);
+  return {
+    metrics: subjects.flatMap((subject) => (subject.kind === "metric" ? metricsFor(subject.metric) : [])),
+    // The resources expectation already records the usage, if the plan has it.
+    usage: subjects.some(({ kind }) => kind === "usage") && !plan.expectations.some(measuresNodes),
+    streams: subjects.some((subject) => subject.kind === "figure" && needsStreams(subject.figure)),
   };
 }
 
@@ -206,7 +219,7 @@ interface Context {
   readonly evidence: Evidence;
   readonly window: Window;
   readonly minSamples: number | null;
-  readonly latencies: Latencies;
+  readonly factories: Known;
 }
 
 type Subject<Kind> = Extract<ThresholdSubject, { kind: Kind }>;
@@ -230,20 +243,29 @@ function unlessStopped(checked: Checked, observer: string, { evidence }: Context
 }
 
 function checkMetric(limit: ThresholdLimit, { expectation, figure }: Subject<"figure">, context: Context): Checked {
-  const { evidence, window, latencies } = context;
+  const { evidence, window, factories } = context;
   const judged = evidence.judgementOf(expectation);
   if (!judged) return undecided("the plan has no such expectation");
+  const planned = evidence.plan.expectations.find(({ name }) => name === expectation);
+  const factory = planned?.custom ? undefined : factories.get(planned?.kind ?? expectation);
   const percent = latencyPercent(figure);
-  const all = percent === undefined ? undefined : latencies.get(expectation)?.(evidence, window);
+  const all = percent === undefined ? undefined : factory?.results?.latencies?.(evidence, window);
   const samples = all?.filter(({ node }) => appliesTo(limit, node));
-  const recorded = judged.figures[figure];
-  const values = samples?.map(({ value }) => value);
-  const isRecorded = recorded !== undefined && nodeOf(limit.subject) === undefined;
-  const value = isRecorded || !values ? recorded : aggregate(`p${percent ?? 100}`, values);
+  const recorded = samples && nodeOf(limit.subject) !== undefined ? undefined : judged.figures[figure];
+  if (recorded !== undefined && typeof recorded !== "number") return undecided(`the figure is ${recorded}`);
+  const measure = (value: number) => {
+    const bounds = factory?.results?.measure?.(evidence, window, v.parse(factory.options, planned?.options ?? {}))[
+      figure
+    ];
+    return bounds ? between(bounds.least, value, bounds.most, bounds.blur) : exactly(value);
+  };
+  const measured = samples?.length
+    ? measureAll(`p${percent ?? 100}`, samples, recorded)
+    : recorded !== undefined && measure(recorded);
   const known = Object.keys(judged.figures).join(", ") || "none";
-  if (value === undefined) return undecided(`the known figures are ${known}`);
-  if (typeof value !== "number") return undecided(`the figure is ${value}`);
-  const checked = checkValue(limit, value, samples ? (percent ?? null) : null, samples ?? [], context);
+  if (!measured) return undecided(samples ? "it has no samples" : `the known figures are ${known}`);
+  const { value } = measured;
+  const checked = checkValue(limit, measured, samples ? (percent ?? null) : null, samples ?? [], context);
   const isEmpty = checked.outcome === "passed" && judged.notJudged;
   return isEmpty
     ? undecided(`${expectation} was not judged: ${judged.summary}`, value)
@@ -259,24 +281,26 @@ function checkSamples(
   const samples = context.evidence.events
     .filter((event) => event.type === "metric.recorded")
     .filter(({ by, name, node }) => by === component && name === metric && appliesTo(limit, node))
-    .map(({ value, node, t }) => ({ value, of: node === undefined ? atTime(t) : `on ${node} ${atTime(t)}` }));
-  const values = samples.map((one) => one.value);
-  const value = aggregate(over, values);
-  if (value === null) return undecided(`${component} recorded no samples`);
-  return checkValue(limit, value, percentOf(over), samples, context);
+    .map(({ value, node, t }) => ({
+      ...exactly(value),
+      of: node === undefined ? atTime(t) : `on ${node} ${atTime(t)}`,
+    }));
+  const measured = measureAll(over, samples);
+  if (!measured) return undecided(`${component} recorded no samples`);
+  return checkValue(limit, measured, percentOf(over), samples, context);
 }
 
 /** @param samples the samples behind the value; empty if they are unknown */
 function checkValue(
   limit: ThresholdLimit,
-  value: number,
+  measured: Measured,
   percent: number | null,
   samples: readonly Sample[],
   context: Context,
 ): Checked {
-  const values = samples.map((one) => one.value);
-  const { outcome, few } = judgePercentile(values, percent, value, percentileLimit(limit, context));
-  const text = `it was ${valueText(limit, value)}${few && ` ${few}`}`;
+  const { value } = measured;
+  const { outcome, remark } = judgePercentile(samples, percent, measured, percentileLimit(limit, context));
+  const text = `it was ${valueText(limit, value)}${remark}`;
   // Don't list the worst samples of a latency limit here, because the diagnosis already names them with their causes.
   const isCounted = outcome === "failed" && limit.op.startsWith("<") && topicOf(limit.subject) !== undefined;
   if (outcome === "passed" || samples.length === 0 || isCounted) return { outcome, text, value };
@@ -292,19 +316,24 @@ function undecided(why: string, value: Metric = null): Checked {
 /** Checks the limit on every node, and names those that violate it. */
 function checkNodes(limit: ThresholdLimit, subject: Subject<"metric" | "usage">, context: Context): Checked {
   const { evidence, window } = context;
-  const samples =
-    subject.kind === "metric"
-      ? metricSamples(evidence.events, subject.metric, window)
-      : usageSamples(evidence.events, subject.measure, window);
-  const byNode = Map.groupBy(samples, ({ node }) => node);
+  const { nodes } = evidence.plan.topology;
+  const byNode = eventsByNode(evidence, window);
   const found: (PercentileResult & { readonly node: string; readonly value: number })[] = [];
   const missing: string[] = [];
   const judgedBy = percentileLimit(limit, context);
-  for (const { name: node } of evidence.plan.topology.nodes.filter(({ name }) => appliesTo(limit, name))) {
-    const own = byNode.get(node)?.map(({ value }) => value) ?? [];
-    const value = aggregate(subject.over, own);
-    if (value === null) missing.push(node);
-    else found.push({ node, value, ...judgePercentile(own, percentOf(subject.over), value, judgedBy) });
+  for (const { name: node } of nodes.filter(({ name }) => appliesTo(limit, name))) {
+    const own = byNode.get(node) ?? [];
+    const { measured, samples = [] } =
+      (subject.kind === "metric"
+        ? measureMetric(own, subject.metric, subject.over, window, nodes.length)
+        : measureUsage(own, subject.measure, subject.over, window)) ?? {};
+    if (!measured) missing.push(node);
+    else
+      found.push({
+        node,
+        value: measured.value,
+        ...judgePercentile(samples, percentOf(subject.over), measured, judgedBy),
+      });
   }
   const values = found.map(({ value }) => value);
   const value = worstValue(values, limit.op);
@@ -318,8 +347,7 @@ function checkNodes(limit: ThresholdLimit, subject: Subject<"metric" | "usage">,
   }
   const decisive = found.filter((one) => one.outcome === outcome);
   const perNode = decisive.map((one) => `${valueText(limit, one.value)} on ${one.node}`).join(", ");
-  const few = decisive[0]?.few ?? "";
-  return { outcome, text: `it was ${perNode}${few && ` ${few}`}`, value };
+  return { outcome, text: `it was ${perNode}${decisive[0]?.remark ?? ""}`, value };
 }
 
 function appliesTo({ subject }: ThresholdLimit, node: string | undefined): boolean {
@@ -342,7 +370,7 @@ function readBack(ms: number): number {
 }
 
 function percentileLimit(limit: ThresholdLimit, { minSamples }: Context): PercentileLimit {
-  return { of: "thresholds", op: limit.op, limit: limitOf(limit), minSamples };
+  return { of: "thresholds", op: limit.op, limit: limitOf(limit), minSamples, shown: (one) => valueText(limit, one) };
 }
 
 function limitOf(limit: ThresholdLimit): number {

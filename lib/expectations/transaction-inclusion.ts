@@ -6,29 +6,37 @@
  * 3. It fails if a node mishandled a transaction that was invalid on purpose, or dropped transactions that it had
  *    accepted.
  * 4. Without a failure, it is inconclusive if nothing was sent or accepted, if the traffic fell behind its schedule, or
- *    if a percentile has too few samples.
+ *    if a percentile has too few samples, or if a limit that the user wrote may have been broken.
  */
 
 import * as v from "valibot";
 import { foldChain } from "../model/evidence/folds/chain.ts";
-import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";
+import { MAX_UNHEALTHY_PERCENT, measureLatency } from "../model/evidence/folds/start.ts";
 import { foldTransactions, type TxLife } from "../model/evidence/folds/transactions.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
 import { LATENCY_METRICS, latencyMetrics } from "../model/evidence/latency.ts";
+import { between } from "../model/evidence/measured.ts";
 import { counted } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement, Violation } from "../model/verdict.ts";
 import { percent, positive } from "../plan/bounds.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
 import { outsideOutages } from "./judging/fault-times.ts";
-import { conclude, inWindow, listed, percentOf, percentText, worstOutcome } from "./judging/judgements.ts";
+import { recordApplied } from "./judging/follow-streams.ts";
+import { conclude, inWindow, listed, percentOf, percentText } from "./judging/judgements.ts";
 import { lateIn, tooMany, violated, violation } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import { minSamples } from "./judging/percentiles.ts";
 import { judgeViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
-import { hopelessLimits, LATENCY_BOUNDS, limitTexts, slowness } from "./transactions/inclusion-time.ts";
+import {
+  hopelessLimits,
+  inclusionSamples,
+  LATENCY_BOUNDS,
+  limitTexts,
+  slowness,
+} from "./transactions/inclusion-time.ts";
 import { droppersOf, explainLoss, explainRefusal, FALSE_ALARM } from "./transactions/transaction-fate.ts";
 import { judgeInvalid } from "./transactions/transaction-invalid.ts";
 import { examineLosses } from "./transactions/transaction-losses.ts";
@@ -105,6 +113,12 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
     dependsOnLoad: (limits) => limitTexts(limits).length > 0,
   },
 
+  observing: {
+    async observe(ctx, limits) {
+      if (limitTexts(limits).length > 0) await recordApplied(ctx);
+    },
+  },
+
   judge: inWindow(judge),
 
   results: {
@@ -132,6 +146,16 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
       "invalidIncluded",
       "invalidNotRefused",
     ],
+    latencies: inclusionSamples,
+    measure(evidence, window, limits) {
+      const accepted = foldTransactions(evidence.events, window.closedSeq).filter(
+        (life) => life.invalid === null && isAccepted(life),
+      );
+      const all = droppersOf(evidence, window, accepted, limits.maxDroppedPercent, limits.falseAlarm);
+      const count = (some: typeof all) => some.flatMap(({ findings }) => findings).length;
+      const proven = count(all.filter(({ isProven }) => isProven));
+      return { dropped: between(proven, proven, count(all), "inferred") };
+    },
     metricBrokenBy: { "transactions-not-included": "includedPercent", "transactions-refused": "refusedPercent" },
     margins: marginsOf([
       ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
@@ -154,11 +178,18 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const includedPercent = percentOf(included.length, accepted.length);
   const refusedPercent = percentOf(refused.length, Math.max(1, started.length));
   const unhealthy = unhealthyGenerators(planned.paced, window.slotMs, maxMissedOrLatePercent, evidence.events);
-  const latencies = latencyMetrics(included.map(latencyOf), limits.p95Ms ? [95] : []);
-  const slow = slowness(included, latencies, limits);
+  const times = included.map((life) => ({ ...measureLatency(life, evidence, window), from: life.intended }));
+  const latencies = latencyMetrics(
+    times.map(({ value }) => value),
+    limits.p95Ms ? [95] : [],
+  );
+  const slow = slowness(times, latencies, limits);
   const forged = judgeInvalid(evidence, all, window);
   const chain = foldChain(evidence.events, window.closedSeq);
-  const droppers = droppersOf(evidence, window, accepted, chain, maxDroppedPercent, limits.falseAlarm);
+  const suspects = droppersOf(evidence, window, accepted, maxDroppedPercent, limits.falseAlarm);
+  const droppers = suspects.filter(({ isProven }) => isProven);
+  // Only the default limit has a margin for drops that may be chance.
+  const excess = maxDroppedPercent === USUAL_DROPPED_PERCENT ? undefined : suspects.find(({ doubt }) => doubt)?.doubt;
   const drops = droppers.flatMap(({ findings }) => findings);
 
   const excuses = new Excuses(evidence.events);
@@ -178,9 +209,9 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     broken.push(tooMany(excuses, { kind: "transactions-refused", text: refusal, cases, allowed }));
   }
   for (const { text, ms, allowedCount: allowed } of slow.filter(({ outcome }) => outcome === "failed")) {
-    const cases = included
-      .filter((life) => latencyOf(life) > ms)
-      .map((life) => lateIn({ from: life.intended, to: life.intended + latencyOf(life) }, latencyOf(life) - ms));
+    const cases = times
+      .filter(({ value }) => value > ms)
+      .map(({ from, value }) => lateIn({ from, to: from + value }, value - ms));
     broken.push(tooMany(excuses, { kind: "transactions-slow", text, cases, allowed }));
   }
   if (forged.failed) broken.push(...forged.facts.map((text) => violation("invalid-transaction-accepted", text)));
@@ -204,7 +235,10 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     if (started.length === 0) return "no transaction was sent";
     if (accepted.length === 0) return "no transaction was accepted";
     if (unhealthy.length > 0) return `${counted(unhealthy.length, "workload")} could not sustain the planned rate`;
-    return worstOutcome(slow) === "inconclusive" ? "too few transactions for a percentile" : forged.undecided;
+    const open = slow.find(({ outcome }) => outcome === "inconclusive");
+    if (open)
+      return open.hasFewSamples ? "too few transactions for a percentile" : "a latency is too close to its limit";
+    return excess ?? forged.undecided;
   };
   const ends = evidence.events
     .filter((event) => event.type === "node.ended")

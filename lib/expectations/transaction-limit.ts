@@ -11,7 +11,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";
-import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../model/evidence/folds/start.ts";
+import { MAX_UNHEALTHY_PERCENT, measureLatency } from "../model/evidence/folds/start.ts";
 import { foldTransactions, type TxLife } from "../model/evidence/folds/transactions.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import {
@@ -100,9 +100,22 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const search = searchIn(evidence.plan, options);
   if (search === null) return undecided("the plan doesn't search for a limit");
   const { percentile, withinMs, precision, confidence, per, atLeast } = search;
-  const probes = foldProbes(evidence.events, window, search);
+  // The search chose its rates by the times at which polls showed the blocks.
+  const probes = foldProbes(evidence.events, window, search, ({ block, intended }) => (block?.t ?? 0) - intended);
   const interval = limitInterval(search, probes);
-  const { outcome, why } = outcomeOf(interval, probes, search);
+  const found = outcomeOf(interval, probes, search);
+  const failsAtBest = () => {
+    const best = foldProbes(evidence.events, window, search, (life) => measureLatency(life, evidence, window).least);
+    const { high } = limitInterval(search, best);
+    return high !== null && high <= (atLeast ?? 0);
+  };
+  const { outcome, why } =
+    found.outcome === "failed" && !failsAtBest()
+      ? ({
+          outcome: "inconclusive",
+          why: `${found.why}; the delay of polling may explain that, and a longer time limit would decide`,
+        } as const)
+      : found;
   const aim = `${metric(percentile)} % included within ${formatDuration(withinMs)}`;
   return {
     ...summarise(outcome, [why, `${aim}, ${probes.length} rates tried`]),
@@ -186,7 +199,12 @@ interface ProbeEvidence {
 }
 
 /** Judges the probes of every search in the stream, by the given settings. */
-function foldProbes(events: readonly RunEvent[], window: Window, search: Search): readonly ProbeEvidence[] {
+function foldProbes(
+  events: readonly RunEvent[],
+  window: Window,
+  search: Search,
+  latencyOf: (life: TxLife) => number,
+): readonly ProbeEvidence[] {
   const lives = Map.groupBy(
     foldTransactions(events, window.closedSeq).filter(({ invalid }) => invalid === null),
     ({ workload }) => workload,

@@ -1,6 +1,8 @@
 import * as v from "valibot";
+import { firstSeenAt, timeMade } from "../model/evidence/folds/applied.ts";
 import { foldTransactions } from "../model/evidence/folds/transactions.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
+import { between } from "../model/evidence/measured.ts";
 import { counted } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { fullOccupancy } from "../model/stake.ts";
@@ -11,6 +13,7 @@ import { intendedWithin, loadStages, sendingMs } from "../workloads/traffic/tran
 import { RATE_UNIT, transactionsIn } from "../workloads/traffic/transactions/options.ts";
 import { inWindow, summarise, undecided } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
+import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
@@ -68,35 +71,56 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
 
   results: {
     figures: () => ["included", "rate"],
+    measure(evidence, window, { per }) {
+      const { included, rate } = measureRate(evidence, window, per) ?? {};
+      return { included, rate };
+    },
     margins: marginsOf([["rate", "at least", "atLeast", "slow-transactions"]]),
   },
 };
 
-function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): Judgement {
+/** Measures what was included while the traffic was sent. Returns null if there was no traffic. */
+function measureRate(evidence: Evidence, window: Window, per: Options["per"]) {
   const { events } = evidence;
   const ended = events.find((event) => event.type === "stage.ended" && event.stage === "drive");
   const began = events.find((event) => event.type === "stage.started" && event.stage === "drive");
   const sent = foldTransactions(events, window.closedSeq).filter(({ invalid }) => invalid === null);
-  if (!began || !ended || sent.length === 0) return undecided("no transaction was sent");
+  if (!began || !ended || sent.length === 0) return null;
 
   const unitMs = per === "second" ? 1_000 : window.slotMs / fullOccupancy(evidence);
   const load = transactionsIn(evidence.plan);
   const until = load ? Math.min(ended.t, began.t + sendingMs(loadStages(load), Infinity)) : ended.t;
   const rateOf = (count: number) => (count * unitMs) / (until - began.t);
-  const included = sent.filter(({ block }) => block !== null && block.t <= until).length;
-  const unsent = sent.filter(({ missedByGenerator }) => missedByGenerator).length;
-  const rate = rateOf(included);
-  const facts = `${counted(included, "transaction")} included during the drive, ${metric(rate)} per ${per} (at least ${metric(atLeast)} needed)`;
-  // The network might have reached the rate if the generator had sent everything on time.
-  const doubtful = rate < atLeast && rateOf(included + unsent) >= atLeast;
-  const late = lateIn({ from: began.t, to: until }, (1 - rate / atLeast) * (until - began.t));
+  // A block that was made just before the end may have been seen only after it.
+  const blocks = sent.flatMap(({ block }) => block ?? []);
+  const seen = blocks.filter((block) => firstSeenAt(events, block) <= until).length;
+  const made = blocks.filter((block) => timeMade(evidence, window, block).least <= until).length;
   return {
-    ...(rate < atLeast && !doubtful && { violations: [violation("rate-too-low", facts, late)] }),
-    ...summarise(
-      rate >= atLeast ? "passed" : doubtful ? "inconclusive" : "failed",
-      doubtful ? [`the generator itself was late with ${counted(unsent, "transaction")}`, facts] : [facts],
-    ),
-    figures: { included, rate: Number(rate.toPrecision(4)), per },
+    span: { from: began.t, to: until },
+    included: between(seen, seen, made, "polled"),
+    rate: between(rateOf(seen), rateOf(seen), rateOf(made), "polled"),
+    unsent: sent.filter(({ missedByGenerator }) => missedByGenerator).length,
+    rateOf,
+  };
+}
+
+function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): Judgement {
+  const measured = measureRate(evidence, window, per);
+  if (!measured) return undecided("no transaction was sent");
+  const { span, included, rate, unsent, rateOf } = measured;
+  const facts = `${counted(included.value, "transaction")} included during the drive, ${metric(rate.value)} per ${per} (at least ${metric(atLeast)} needed)`;
+  const found = judgeLimit(rate, ">=", atLeast);
+  // The network might have reached the rate if the generator had sent everything on time.
+  const wasLate = found === "failed" && rateOf(included.most + unsent) >= atLeast;
+  const outcome = wasLate ? "inconclusive" : found;
+  const doubt = wasLate
+    ? `the generator itself was late with ${counted(unsent, "transaction")}`
+    : `the rate was ${metric(rate.value)}, ${blurText(rate, metric)}`;
+  const late = lateIn(span, (1 - rate.value / atLeast) * (span.to - span.from));
+  return {
+    ...(outcome === "failed" && { violations: [violation("rate-too-low", facts, late)] }),
+    ...summarise(outcome, outcome === "inconclusive" ? [doubt, facts] : [facts]),
+    figures: { included: included.value, rate: Number(rate.value.toPrecision(4)), per },
     limits: { atLeast },
     findings: [],
   };

@@ -1,6 +1,8 @@
 import type * as v from "valibot";
 import type { RunningNode } from "./backend/cluster.ts";
 import type { RunEvent } from "./events/events.ts";
+import type { Window } from "./evidence/folds/window.ts";
+import type { Measured, Sample } from "./evidence/measured.ts";
 import type { KnownFault } from "./node/known-fault.ts";
 import type { NodeKind } from "./node/node-kind.ts";
 import type { Json, Plan, PlannedComponent } from "./plan.ts";
@@ -208,6 +210,13 @@ interface Observing<Options> {
 interface Results<Options> {
   /** Returns the names of its numeric metrics, which thresholds can limit. */
   figures?(options: Options): readonly string[];
+  /**
+   * Returns the bounds of the metrics that aren't exact, because they come from polls, samples or rounding. A threshold
+   * takes any other metric as exact.
+   */
+  measure?(evidence: Evidence, window: Window, options: Options): Readonly<Record<string, Measured | undefined>>;
+  /** Returns the samples behind its latency metrics, so that thresholds can limit any percentile of them. */
+  latencies?(evidence: Evidence, window: Window): readonly Sample[];
   /** Pairs the metrics of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
   /**

@@ -207,7 +207,10 @@ function p95In(events: readonly RunEvent[]): number | undefined {
   const included = foldTransactions(events, search.window.closedSeq).filter(
     ({ invalid, startedAt, block }) => invalid === null && startedAt !== null && block !== null,
   );
-  const p95 = latencyMetrics(included.map(latencyOf), [95])["inclusionP95Ms"];
+  const p95 = latencyMetrics(
+    included.map((life) => latencyOf(life, events)),
+    [95],
+  )["inclusionP95Ms"];
   return typeof p95 === "number" ? p95 : undefined;
 }
 

@@ -3,11 +3,12 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { pause } from "../../core/wait.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
 import type { DiskCondition, NodeEnd, ProcessObservation } from "../../model/backend/cluster.ts";
-import type { Genesis, NotePublicKey } from "../../model/chain/types.ts";
+import type { AppliedBlock, Genesis, NotePublicKey } from "../../model/chain/types.ts";
 import type { EventSink } from "../../model/events/events.ts";
 import type { NodeClient, NodeRequest, Transport } from "../../model/node/node-client.ts";
 import { type NodeStop, USUAL_STOPPING } from "../../model/node/node-stop.ts";
 import type { StartSettings } from "../../model/node/start-settings.ts";
+import { BlockStream } from "../../nodes/embedded/io/block-stream.ts";
 import { genesisOfConfig, machineConfig, type NodeConfig } from "../../nodes/embedded/io/config.ts";
 import { DaTraffic } from "../../nodes/embedded/io/da-traffic.ts";
 import { Dispatch } from "../../nodes/embedded/io/http/dispatch.ts";
@@ -50,6 +51,7 @@ interface Life {
   readonly dispatches: Map<NodeRequest["server"], Dispatch>;
   readonly answered: Map<number, number>;
   readonly finalBlocks: SimulatedFinalBlocks;
+  readonly appliedBlocks: BlockStream<AppliedBlock>;
 }
 
 /** One node of a simulated network. */
@@ -97,9 +99,10 @@ export class SimulatedNode extends BackendNode<Life> {
     return this.life !== life;
   }
 
-  /** Writes log output from the node's state machine to the node's log. */
+  /** Passes the outputs of the node's state machine to its log and its streams. */
   onOutput(output: Output): void {
     if (output.type === "log") this.#log(output.level, output.target, output.text);
+    if (output.type === "applied") this.life?.appliedBlocks.publish([output.applied]);
     if (output.type === "persist" && output.record.type === "tip") this.life?.finalBlocks.advance(output.record.lib);
   }
 
@@ -184,7 +187,8 @@ export class SimulatedNode extends BackendNode<Life> {
     );
     const client = this.#options.connect(transport);
     const finalBlocks = new SimulatedFinalBlocks(() => network.machine(this.#name));
-    const life: Life = { start, handle, client, died, dispatches: new Map(), answered, finalBlocks };
+    const streams = { finalBlocks, appliedBlocks: new BlockStream<AppliedBlock>() };
+    const life: Life = { start, handle, client, died, dispatches: new Map(), answered, ...streams };
     this.life = life;
     this.why = undefined;
     const { settings } = this;
@@ -263,6 +267,7 @@ export class SimulatedNode extends BackendNode<Life> {
         disperse: (request) => network.disperse(name, request),
       },
       finalBlocks: life.finalBlocks,
+      appliedBlocks: life.appliedBlocks,
       da: new DaTraffic(),
       connections: () => {
         const peers = machine.peers().length;

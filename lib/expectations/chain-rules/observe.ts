@@ -6,6 +6,7 @@ import type { BlockFeed } from "../../model/feed.ts";
 import type { ChainProtocol, Estimate, Load } from "../../model/node/chain-rules.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { pollUnitMs } from "../../plan/clock.ts";
+import { follow, LOOK_MS, MOST_ODD_LINES, MOST_STREAMED_TRANSACTIONS } from "../judging/follow-streams.ts";
 import { Auditor, startOf } from "./audit.ts";
 import { digestOf } from "./block-stream.ts";
 import { STREAMED_WITHIN_MS } from "./routes.ts";
@@ -17,18 +18,8 @@ const PAUSE_MS_PER_TRANSACTION = 50;
 const BLOCKS = { usual: 1, thorough: 8 } as const;
 /** The maximum number of nodes whose streams are followed, and of nodes that are audited at the end. */
 const MOST_NODES = 8;
-/** The interval for polling whether a stream can be opened, or has caught up. */
-const LOOK_MS = 250;
-/** A stream that broke while its node ran on is opened again after this time. */
-const REOPEN_MS = 5_000;
-/**
- * A stream is closed after this many lines with a repeated or unknown block, because each line is stored as an event.
- */
-const MOST_ODD_LINES = 1_000;
 /** A healthy node applies at most this many blocks for each height, on average. */
 const MOST_BRANCHES = 4;
-/** The run disconnects from a stream of new blocks after this many transactions, so that load tests aren't slowed. */
-const MOST_STREAMED_TRANSACTIONS = 5_000;
 
 /** The state that `observeAnswers` and `collectAnswers` share. */
 interface Watch {
@@ -81,28 +72,6 @@ async function auditInTurn(ctx: RunContext, { auditor }: Watch): Promise<void> {
 function answering({ cluster, feed }: RunContext): readonly RunningNode[] {
   const starts = new Map(feed.views().flatMap(({ node, start, silence }) => (silence ? [] : [[node, start] as const])));
   return cluster.running().filter(({ planned, start }) => starts.get(planned.name) === start);
-}
-
-/** Reads a stream until its connection ends. It returns `left` if the stream shouldn't be opened again. */
-type Reader = (node: RunningNode) => Promise<"ended" | "left">;
-
-async function follow({ clock, cluster, feed, signal }: RunContext, name: string, read: Reader): Promise<void> {
-  while (!signal.aborted) {
-    const node = cluster.node(name);
-    if (node.state === "running") {
-      // Skip a node that is watched from inside its pod. That avoids traffic through the cluster's API server, which a
-      // stream would bring back.
-      if (node.client.transport.changed) return;
-      if (feed.views().some((view) => view.node === name && view.start === node.start)) {
-        if ((await read(node)) === "left") return;
-        const isSame = () =>
-          cluster.running().some(({ planned, start }) => planned.name === name && start === node.start);
-        for (let ms = 0; ms < REOPEN_MS && !signal.aborted && isSame(); ms += LOOK_MS)
-          await pause(clock, LOOK_MS, signal);
-      }
-    }
-    await pause(clock, LOOK_MS, signal);
-  }
 }
 
 /** Records a node's stream of final blocks, until the connection breaks or sends too many bad lines. */

@@ -5,7 +5,7 @@ import { sum } from "../../core/statistics/sum.ts";
 import type { TimedSample } from "../../model/evidence/folds/samples.ts";
 import { type Span, touch } from "../../model/evidence/span.ts";
 import type { Judgement } from "../../model/verdict.ts";
-import { keepsTo } from "../judging/threshold.ts";
+import { keepsTo } from "../judging/limits.ts";
 import { blame, blameFault, faultBehind, troubleOf } from "./blame.ts";
 import type { Blame, FaultHistory, History, MetricHistory, MetricLimit } from "./history.ts";
 import type { Victim } from "./victims.ts";

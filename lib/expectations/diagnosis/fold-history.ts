@@ -1,5 +1,6 @@
 import { MAX_BLOCK_TXS } from "../../model/chain/encoding.ts";
 import type { RunEvent } from "../../model/events/events.ts";
+import { firstSeenAt } from "../../model/evidence/folds/applied.ts";
 import { foldBlobs } from "../../model/evidence/folds/blobs.ts";
 import { type ChainEvidence, foldChain } from "../../model/evidence/folds/chain.ts";
 import { foldFinality } from "../../model/evidence/folds/finality.ts";
@@ -133,7 +134,7 @@ function blocksOf(
     height,
     slot,
     leader: made.get(id)?.leaders[0] ?? null,
-    seenAt: t,
+    seenAt: firstSeenAt(events, { block: id, t }),
     seenBy: node,
     isShared: shared.has(id),
     isCanonical: isCanonical(id),

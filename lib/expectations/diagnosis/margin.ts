@@ -1,13 +1,15 @@
 import type { Margin } from "../../model/verdict.ts";
+import type { Allowance } from "../judging/margins.ts";
 
 /** A metric is close to its limit once it uses up this fraction of its allowance. */
 const NEAR = 0.9;
 
 /** Returns the fraction of its allowance that a metric uses up. A result above 1 means that it violates its limit. */
-export function usedBy({ figure, value, side, limit }: Margin): number {
-  // For a minimum percentage, the allowance is the distance from the limit to 100.
+export function usedBy({ figure, value, side, limit, expected }: Allowance): number {
+  // The allowance of a minimum is its distance from the value that a healthy run has, if that is known.
+  const healthy = expected ?? (figure.endsWith("Percent") ? 100 : undefined);
   const [used, allowed] =
-    side === "at most" ? [value, limit] : figure.endsWith("Percent") ? [100 - value, 100 - limit] : [limit, value];
+    side === "at most" ? [value, limit] : healthy === undefined ? [limit, value] : [healthy - value, healthy - limit];
   if (allowed > 0) return Math.max(0, used / allowed);
   return used > allowed ? Number.POSITIVE_INFINITY : 0;
 }

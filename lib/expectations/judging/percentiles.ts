@@ -1,8 +1,9 @@
 import * as v from "valibot";
+import type { Measured, Sample } from "../../model/evidence/measured.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Outcome } from "../../model/verdict.ts";
 import { wholeFromOne } from "../../plan/bounds.ts";
-import { keepsTo, type ThresholdLimit } from "./threshold.ts";
+import { blurText, type Comparison, judgeLimit } from "./limits.ts";
 
 /**
  * Minimum number of samples for judging a percentile. The default, null, requires enough that the percentile isn't
@@ -10,64 +11,59 @@ import { keepsTo, type ThresholdLimit } from "./threshold.ts";
  */
 export const minSamples = v.optional(v.nullable(wholeFromOne), null);
 
-/** A value that contributes to a percentile. */
-export interface Sample {
-  readonly value: number;
-  /** Describes where and when the sample was taken. */
-  readonly of: string;
-  /** The node that first accepted the transaction or blob. */
-  readonly node?: string | undefined;
-}
-
 /** Maximum number of samples in a finding. */
 const WORST = 3;
 
 /** The result of comparing a percentile with its limit. */
 export interface PercentileResult {
   readonly outcome: Outcome;
-  /** A remark on the number of samples; empty when there are enough. */
-  readonly few: string;
+  /** Says why the result is inconclusive, and continues the figure's value. Empty for other outcomes. */
+  readonly remark: string;
 }
 
 /** A limit on a percentile, and the minimum number of samples needed to judge it. */
 export interface PercentileLimit {
   readonly of: string;
-  readonly op: ThresholdLimit["op"];
+  readonly op: Comparison;
   readonly limit: number;
   readonly minSamples: number | null;
+  /** Formats a value of the figure. */
+  shown(value: number): string;
 }
 
 /**
  * Compares a percentile with its limit. With too few samples, the result is inconclusive unless more samples couldn't
  * change it.
- * @param percent null if the value isn't a percentile, in which case any number of samples is enough
- * @param value the percentile of the samples
+ * @param percent null if the figure isn't a percentile, in which case any number of samples is enough
+ * @param figure the percentile of the samples
  */
 export function judgePercentile(
-  samples: readonly number[],
+  samples: readonly Measured[],
   percent: number | null,
-  value: number,
-  { of, op, limit, minSamples }: PercentileLimit,
+  figure: Measured,
+  { of, op, limit, minSamples, shown }: PercentileLimit,
 ): PercentileResult {
   const needed = percent === null ? 0 : (minSamples ?? samplesFor(percent));
-  const judged = (kept: boolean): PercentileResult => ({ outcome: kept ? "passed" : "failed", few: "" });
-  if (percent === null || samples.length >= needed) return judged(keepsTo(value, op, limit));
-  const { least, most } = percentileBounds(samples, percent, needed);
-  const kept = keepsTo(most, op, limit);
-  if (op !== "==" && kept === keepsTo(least, op, limit)) return judged(kept);
+  const outcome = judgeLimit(figure, op, limit);
+  if (percent === null || samples.length >= needed)
+    return { outcome, remark: outcome === "inconclusive" ? `, ${blurText(figure, shown)}` : "" };
+  const bound = (side: "least" | "most") =>
+    percentileBounds(
+      samples.map((one) => one[side]),
+      percent,
+      needed,
+    )[side];
+  const withMissing = judgeLimit({ least: bound("least"), most: bound("most") }, op, limit);
+  if (withMissing !== "inconclusive") return { outcome: withMissing, remark: "" };
   const setting = `.expect("${of}", { minSamples: ${samples.length} }) or --set expectations.${of}.options.minSamples=${samples.length}`;
   return {
     outcome: "inconclusive",
-    few: `of ${counted(samples.length, "sample")}, but p${percent} needs ${needed}, unless you lower the minimum: ${setting}`,
+    remark: ` of ${counted(samples.length, "sample")}, but p${percent} needs ${needed}, unless you lower the minimum: ${setting}`,
   };
 }
 
 /** Lists the samples that are furthest beyond a limit, the worst first. */
-export function worstText(
-  samples: readonly Sample[],
-  op: ThresholdLimit["op"],
-  text: (value: number) => string,
-): string {
+export function worstText(samples: readonly Sample[], op: Comparison, text: (value: number) => string): string {
   const sign = op.startsWith(">") ? 1 : -1;
   const worst = samples.toSorted((a, b) => sign * (a.value - b.value)).slice(0, WORST);
   return worst.map(({ value, of }) => `${text(value)} ${of}`).join(", ");

@@ -3,59 +3,61 @@ import type { RunningNode } from "../../model/backend/cluster.ts";
 import type { CallOptions } from "../../model/node/node-client.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { parseExposition, parseSelector } from "../../model/telemetry/parse-exposition.ts";
-
-/** The polling interval is a second, or longer in large networks. Polling one node takes less than a millisecond. */
-const INTERVAL_MS = 1_000;
-const INTERVAL_PER_NODE_MS = 20;
+import { sampleIntervalMs } from "./node-figures.ts";
 
 /** Records the resource use of all running nodes at regular intervals, if the backend can measure it. */
-export async function recordUsage(
-  { cluster, clock, events, plan, signal }: RunContext,
-  everyMs?: number,
-): Promise<void> {
-  if (!cluster.usage) return;
-  while (!signal.aborted) {
-    for (const { planned, start } of cluster.running()) {
-      const usage = await cluster.usage(planned.name);
-      // The node may have restarted during the measurement.
-      const now = cluster.node(planned.name);
-      if (usage && now.state === "running" && now.start === start)
-        events.emit("node.usage", { node: planned.name, start, ...usage });
-    }
-    await clock.sleep(everyMs ?? interval(plan.topology.nodes.length), signal);
+export async function recordUsage(ctx: RunContext, everyMs?: number): Promise<void> {
+  const { cluster, clock, plan, signal } = ctx;
+  while (cluster.usage && !signal.aborted) {
+    await sampleUsage(ctx);
+    await clock.sleep(everyMs ?? sampleIntervalMs(plan.topology.nodes.length), signal);
+  }
+}
+
+export async function sampleUsage({ cluster, events }: RunContext): Promise<void> {
+  for (const { planned, start } of cluster.running()) {
+    const usage = await cluster.usage?.(planned.name);
+    // The node may have restarted during the measurement.
+    const now = cluster.node(planned.name);
+    if (usage && now.state === "running" && now.start === start)
+      events.emit("node.usage", { node: planned.name, start, ...usage });
   }
 }
 
 /** Records these metrics of all running nodes at regular intervals. */
-export function recordMetrics(ctx: RunContext, metrics: readonly string[]): Promise<void> {
-  return poll(ctx, interval(ctx.plan.topology.nodes.length), async ({ client, planned }, options) => {
+export async function recordMetrics(ctx: RunContext, metrics: readonly string[]): Promise<void> {
+  while (!ctx.signal.aborted) {
+    await sampleMetrics(ctx, metrics);
+    await ctx.clock.sleep(sampleIntervalMs(ctx.plan.topology.nodes.length), ctx.signal);
+  }
+}
+
+export function sampleMetrics(ctx: RunContext, metrics: readonly string[]): Promise<void> {
+  return askAll(ctx, sampleIntervalMs(ctx.plan.topology.nodes.length), async ({ client, planned }, options) => {
     const text = await client.metrics(options).catch(() => null);
     if (text !== null) ctx.events.emit("node.metrics", { node: planned.name, values: valuesOf(text, metrics) });
   });
 }
 
 /** Records the size of each running node's mempool twice a slot. */
-export function recordMempools(ctx: RunContext): Promise<void> {
-  return poll(ctx, ctx.plan.consensus.slotMs / 2, async ({ client, planned }, options) => {
-    const mempool = await client.mempool({ ...options, watchMs: ctx.plan.consensus.slotMs / 2 }).catch(() => null);
-    if (mempool) ctx.events.emit("node.mempool", { node: planned.name, pending: mempool.pendingItems });
-  });
-}
-
-/** Polls all running nodes concurrently. `read` should ignore failed requests, because faults make nodes unreachable. */
-async function poll(
-  { cluster, clock, signal }: RunContext,
-  intervalMs: number,
-  read: (node: RunningNode, options: CallOptions) => Promise<void>,
-): Promise<void> {
-  while (!signal.aborted) {
-    await Promise.all(cluster.running().map((node) => read(node, { signal, timeoutMs: intervalMs })));
-    await clock.sleep(intervalMs, signal);
+export async function recordMempools(ctx: RunContext): Promise<void> {
+  const watchMs = ctx.plan.consensus.slotMs / 2;
+  while (!ctx.signal.aborted) {
+    await askAll(ctx, watchMs, async ({ client, planned }, options) => {
+      const mempool = await client.mempool({ ...options, watchMs }).catch(() => null);
+      if (mempool) ctx.events.emit("node.mempool", { node: planned.name, pending: mempool.pendingItems });
+    });
+    await ctx.clock.sleep(watchMs, ctx.signal);
   }
 }
 
-function interval(nodes: number): number {
-  return Math.max(INTERVAL_MS, INTERVAL_PER_NODE_MS * nodes);
+/** Asks all running nodes concurrently. `read` should ignore failed requests, because faults make nodes unreachable. */
+async function askAll(
+  { cluster, signal }: RunContext,
+  timeoutMs: number,
+  read: (node: RunningNode, options: CallOptions) => Promise<void>,
+): Promise<void> {
+  await Promise.all(cluster.running().map((node) => read(node, { signal, timeoutMs })));
 }
 
 /**

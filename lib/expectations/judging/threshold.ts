@@ -7,6 +7,7 @@ import { parseSelector } from "../../model/telemetry/parse-exposition.ts";
 import { available } from "../../plan/nearest.ts";
 import { growth } from "../growth.ts";
 import { resources } from "../resources.ts";
+import type { Comparison } from "./limits.ts";
 
 /**
  * Functions that reduce samples to one value. `p90` is the smallest sample that 90 % of the samples don't exceed. Other
@@ -48,8 +49,6 @@ interface ThresholdRefusal {
   readonly message: string;
   readonly hint: string;
 }
-
-export const COMPARISONS = ["<", "<=", ">", ">=", "=="] as const;
 
 /**
  * Matches the suffix `on NODE`. It applies only to functions and latencies, because other metrics may have "on" in
@@ -96,7 +95,7 @@ export function readSubject(written: string): ThresholdSubject | ThresholdRefusa
 /** A threshold as it is stored in the plan. */
 export type ThresholdLimit = {
   readonly subject: string;
-  readonly op: (typeof COMPARISONS)[number];
+  readonly op: Comparison;
 } & ({ readonly limit: number } | { readonly limitMs: number });
 
 /** Reads `SUBJECT OP NUMBER[UNIT]`. A later check verifies that the plan has the subject. */
@@ -126,15 +125,6 @@ function timeOf(subject: ThresholdSubject): string | null {
   return subject.kind === "sample" && subject.over !== "count" && subject.metric.endsWith("Ms") ? subject.metric : null;
 }
 
-/** Returns true if the value is within the threshold. */
-export function keepsTo(value: number, op: ThresholdLimit["op"], limit: number): boolean {
-  if (op === "<") return value < limit;
-  if (op === "<=") return value <= limit;
-  if (op === ">") return value > limit;
-  if (op === ">=") return value >= limit;
-  return value === limit;
-}
-
 /** Returns the value that is closest to violating a limit, or violates it most; null without values. */
 export function worstValue(values: readonly number[], op: ThresholdLimit["op"]): number | null {
   return aggregate(op.startsWith(">") ? "min" : "max", values);
@@ -155,6 +145,11 @@ export function latencyPercent(figure: string): number | null | undefined {
  * the maximum.
  */
 const LATENCY = /^(inclusion|arrival)(?:Max|P(\d\d)(\d*))Ms$/;
+
+/** Returns true if a metric depends on when nodes applied blocks, so that a limit on it needs their streams. */
+export function needsStreams(figure: string): boolean {
+  return LATENCY.test(figure) || /^reorgs|^deepestReorg$/.test(figure);
+}
 
 /** Expectations by kind, with their metrics. */
 export type Known = ReadonlyMap<string, Pick<ExpectationKind, "options" | "planning" | "results">>;

@@ -1,7 +1,9 @@
 import { formatDuration } from "../../core/duration.ts";
-import { latencyOf } from "../../model/evidence/folds/start.ts";
-import { foldTransactions, type TxLife } from "../../model/evidence/folds/transactions.ts";
+import { measureAll } from "../../model/evidence/folds/samples.ts";
+import { measureLatency } from "../../model/evidence/folds/start.ts";
+import { foldTransactions } from "../../model/evidence/folds/transactions.ts";
 import type { Window } from "../../model/evidence/folds/window.ts";
+import type { Measured, Sample } from "../../model/evidence/measured.ts";
 import { names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Plan } from "../../model/plan.ts";
@@ -9,7 +11,7 @@ import type { ValidationError } from "../../model/validation-error.ts";
 import type { Metric, Outcome } from "../../model/verdict.ts";
 import type { Forecast } from "../../model/workload.ts";
 import type { Bound } from "../judging/margins.ts";
-import { judgePercentile, type Sample } from "../judging/percentiles.ts";
+import { judgePercentile, samplesFor } from "../judging/percentiles.ts";
 import { hopelessLimit } from "./healthy-latency.ts";
 import { txName } from "./transaction-fate.ts";
 
@@ -45,19 +47,20 @@ export function limitTexts(limits: Limits): readonly string[] {
 }
 
 /** Checks each latency percentile that has a limit. */
-export function slowness(included: readonly TxLife[], latencies: Readonly<Record<string, Metric>>, limits: Limits) {
-  const samples = included.map(latencyOf);
+export function slowness(samples: readonly Measured[], latencies: Readonly<Record<string, Metric>>, limits: Limits) {
   return limited(limits).map(({ limit, figure, name, percent, ms }) => {
-    const allowedCount = (1 - (percent ?? 100) / 100) * included.length;
-    const result = (outcome: Outcome, text: string) => ({ limit, ms, outcome, text, allowedCount });
+    const allowedCount = (1 - (percent ?? 100) / 100) * samples.length;
+    const hasFewSamples = samples.length < (percent === null ? 1 : (limits.minSamples ?? samplesFor(percent)));
+    const result = (outcome: Outcome, text: string) => ({ limit, ms, outcome, text, allowedCount, hasFewSamples });
     const value = latencies[figure];
     const allowed = `(at most ${formatDuration(ms)} allowed)`;
-    if (typeof value !== "number") {
+    const measured = typeof value === "number" && measureAll(`p${percent ?? 100}`, samples, value);
+    if (!measured) {
       return result("inconclusive", `there are no samples for the ${name} until inclusion ${allowed}`);
     }
     const bound = { of: "transaction-inclusion", op: "<=", limit: ms, minSamples: limits.minSamples } as const;
-    const { outcome, few } = judgePercentile(samples, percent, value, bound);
-    return result(outcome, `${name} until inclusion ${formatDuration(value)} ${few && `${few} `}${allowed}`);
+    const { outcome, remark } = judgePercentile(samples, percent, measured, { ...bound, shown: formatDuration });
+    return result(outcome, `${name} until inclusion ${formatDuration(measured.value)}${remark} ${allowed}`);
   });
 }
 
@@ -73,18 +76,13 @@ export function hopelessLimits(
   );
 }
 
-/** Returns the latency of each transaction, and the nodes that accepted it. */
-export function inclusionSamples(included: readonly TxLife[]): readonly Sample[] {
-  return included.map((life) => {
-    const takers = names(life.acceptances.map(({ node }) => node));
-    const of = `${txName(life)}${takers === "" ? "" : `, accepted by ${takers}`}`;
-    return { value: latencyOf(life), of, node: life.acceptances[0]?.node };
-  });
-}
-
-/** Returns the valid transactions that were sent and included in the chain. */
-export function includedIn({ events }: Evidence, window: Window): readonly TxLife[] {
-  return foldTransactions(events, window.closedSeq).filter(
-    ({ invalid, startedAt, block }) => invalid === null && startedAt !== null && block !== null,
-  );
+/** Returns the latency of each valid transaction that was sent and included, and the nodes that accepted it. */
+export function inclusionSamples(evidence: Evidence, window: Window): readonly Sample[] {
+  return foldTransactions(evidence.events, window.closedSeq)
+    .filter(({ invalid, startedAt, block }) => invalid === null && startedAt !== null && block !== null)
+    .map((life) => {
+      const takers = names(life.acceptances.map(({ node }) => node));
+      const of = `${txName(life)}${takers === "" ? "" : `, accepted by ${takers}`}`;
+      return { ...measureLatency(life, evidence, window), of, node: life.acceptances[0]?.node };
+    });
 }

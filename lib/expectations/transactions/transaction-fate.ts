@@ -2,7 +2,7 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { binomialAtLeast } from "../../core/statistics/binomial.ts";
 import { MAX_BLOCK_TXS } from "../../model/chain/encoding.ts";
 import type { EventOf } from "../../model/events/events.ts";
-import type { ChainEvidence, SeenEvent } from "../../model/evidence/folds/chain.ts";
+import { type ChainEvidence, foldChain, type SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { foldStakeAlive } from "../../model/evidence/folds/reach.ts";
 import type { TxLife } from "../../model/evidence/folds/transactions.ts";
 import type { Window } from "../../model/evidence/folds/window.ts";
@@ -11,6 +11,7 @@ import type { Span } from "../../model/evidence/span.ts";
 import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import { percentOf, percentText } from "../judging/judgements.ts";
+import { casesToProve } from "../judging/limits.ts";
 
 export function txName({ tx, workload, n }: TxLife): string {
   return `transaction ${tx} (${workload} ${n})`;
@@ -49,8 +50,12 @@ export function explainRefusal(life: TxLife): string {
 /** Maximum probability of blaming a node whose true drop rate is within the limit. */
 export const FALSE_ALARM = 1e-6;
 
-/** A node that dropped more accepted transactions than is allowed. */
+/** A node that seems to have dropped transactions that it had accepted. */
 interface Dropper {
+  /** True if it dropped significantly more than is allowed. */
+  readonly isProven: boolean;
+  /** Set if it dropped more than is allowed, but that may be chance. Says what would decide. */
+  readonly doubt: string | undefined;
   readonly summary: string;
   /** One finding for each dropped transaction. */
   readonly findings: readonly string[];
@@ -66,17 +71,16 @@ interface Dropper {
  *
  * A due transaction counts as dropped only if two observations confirm it: the node's block doesn't contain it, and
  * later another node accepts it as new, or no block ever contains it. No fault may have affected either node in that
- * time, and no other block may contain the transaction. A node is reported if its drop rate is significantly above the
- * allowed percentage.
+ * time, and no other block may contain the transaction.
  */
 export function droppersOf(
   evidence: Evidence,
   window: Window,
   accepted: readonly TxLife[],
-  chain: ChainEvidence,
   maxPercent: number,
   falseAlarm = FALSE_ALARM,
 ): readonly Dropper[] {
+  const chain = foldChain(evidence.events, window.closedSeq);
   const led = Map.groupBy(
     [...chain.blocks.values()]
       .filter(({ txs }) => txs.length < MAX_BLOCK_TXS / 2)
@@ -112,13 +116,15 @@ export function droppersOf(
       });
     }
   }
-  return [...dropped].flatMap(([node, spans]) => {
+  return [...dropped].map(([node, spans]) => {
     const findings = spans.map(({ text }) => text);
     const all = due.get(node) ?? 0;
-    if (binomialAtLeast(all, maxPercent / 100, findings.length) > falseAlarm) return [];
+    const [share, limit] = [findings.length / all, maxPercent / 100];
+    const isProven = binomialAtLeast(all, limit, findings.length) <= falseAlarm;
     const part = percentText(percentOf(findings.length, all));
     const summary = `${node} dropped ${findings.length} of ${all} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
-    return [{ summary, findings, spans }];
+    const doubt = `${summary}; about ${casesToProve(share, limit, falseAlarm)} such transactions would tell that from chance`;
+    return { isProven, doubt: !isProven && share > limit ? doubt : undefined, summary, findings, spans };
   });
 }
 

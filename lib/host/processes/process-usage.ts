@@ -16,7 +16,7 @@ export function ageMs({ startTicks }: ProcessIdentity): number {
 }
 
 /**
- * Returns the processor time, memory, files and threads that a process uses, from `/proc/PID/stat` and `/proc/PID/smaps_rollup`; null
+ * Returns the processor time, memory, files and threads that a process uses, from its folder in `/proc`; null
  * if it has ended or this system has no such files.
  */
 export function processUsage(pid: number): ProcessUsage | null {
@@ -26,10 +26,12 @@ export function processUsage(pid: number): ProcessUsage | null {
   // utime, stime and num_threads are fields 14, 15 and 20 in proc(5); the slice starts at field 3.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const files = attempt(() => readdirSync(`/proc/${pid}/fd`));
+  const peakBytes = bytesOf(readProc(pid, "status") ?? "", "VmHWM");
   return {
     cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND,
     residentBytes: bytesOf(memory, "Rss"),
     privateBytes: bytesOf(memory, "Private_Clean") + bytesOf(memory, "Private_Dirty"),
+    ...(peakBytes > 0 && { peakBytes }),
     threads: Number(fields[17]),
     ...(files && { openFiles: files.length }),
   };

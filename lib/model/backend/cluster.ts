@@ -239,6 +239,8 @@ export interface ProcessUsage {
   /** CPU time since its start, user and system. */
   readonly cpuSeconds: number;
   readonly residentBytes: number;
+  /** The highest resident memory since its start. Absent if the backend can't tell. */
+  readonly peakBytes?: number;
   /** Memory that no other process shares. */
   readonly privateBytes: number;
   /** The size of the node's state. Absent if the backend can't measure it. */

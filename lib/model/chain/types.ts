@@ -184,3 +184,10 @@ export type Check = { readonly ok: true } | { readonly ok: false; readonly reaso
 export function invalid(reason: string): Check {
   return { ok: false, reason };
 }
+
+/** A block that a node has applied, on any branch, and the node's tip afterwards. */
+export interface AppliedBlock {
+  readonly block: HeaderId;
+  readonly parent: HeaderId;
+  readonly tip: HeaderId;
+}

@@ -262,6 +262,11 @@ export const EVENT_SCHEMAS = {
    * while it made the block.
    */
   "block.proposed": v.object({ node: id, block: id, at: v.optional(ms), evicted: v.optional(int) }),
+  /**
+   * A node's stream says that it has applied this block, on any branch, and which tip it had afterwards. Recorded only
+   * if a limit depends on these times.
+   */
+  "block.applied": v.object({ node: id, block: id, parent: id, tip: id }),
   /** A node's view of the chain changed. `libHeight` is null until the feed has seen that block. */
   "chain.view": v.object({
     node: id,

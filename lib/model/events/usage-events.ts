@@ -12,6 +12,8 @@ export const USAGE_EVENTS = {
     cpuSeconds: v.number(),
     residentBytes: v.number(),
     privateBytes: v.number(),
+    /** Its highest resident memory so far, if the backend can tell. */
+    peakBytes: v.optional(v.number()),
     /** The size of its state, if the backend can measure that. */
     diskBytes: v.optional(v.number()),
     /** Its open files and its threads, if the backend can count them. */

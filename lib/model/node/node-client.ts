@@ -1,5 +1,6 @@
 import type { Route } from "../chain/http/route.ts";
 import type {
+  AppliedBlock,
   BlobId,
   Block,
   ChainInfo,
@@ -263,6 +264,8 @@ export interface NodeClient {
   finalBlocks?(signal: AbortSignal): Promise<AsyncIterable<FinalLine>>;
   /** Opens the stream of the blocks that the node applies from now on, on any branch. Absent when there is none. */
   newBlocks?(signal: AbortSignal): Promise<AsyncIterable<BlockLine>>;
+  /** Like `newBlocks`, for an embedded node, whose lines have only the ids of the blocks. */
+  appliedBlocks?(signal: AbortSignal): Promise<AsyncIterable<AppliedBlock>>;
   /** Opens a stream with a line for each block that the node applies. Not every kind of node has this method. */
   blockNews?(signal: AbortSignal): Promise<AsyncIterable<string> | undefined>;
   /** Returns the ids of the final blocks in these slots, both included. Absent when the node kind can't tell. */

@@ -5,7 +5,7 @@ import type { NodeClient, Transport } from "../../model/node/node-client.ts";
 import { Caller, DEFAULT_TIMEOUT_MS } from "./caller.ts";
 import { FOREIGN_BLOCK } from "./foreign-block.ts";
 import { outlineOf, wholeTx } from "./outline.ts";
-import { finalStreamOf } from "./streams.ts";
+import { appliedStreamOf, finalStreamOf } from "./streams.ts";
 
 /** A node responds once every subnetwork has its share. With the default slot length, it gives up after 20 s. */
 export const DISPERSE_TIMEOUT_MS = 25_000;
@@ -21,6 +21,7 @@ export function createNodeClient(node: string, transport: Transport, isForeign =
     transport,
     info: (options) => caller.call(ROUTES.chainInfo, null, options),
     ...finalStreamOf(caller),
+    ...appliedStreamOf(caller),
     headers: (range = {}, options) => caller.call(ROUTES.headers, range, options),
     block: (id, options) => caller.block(ROUTES.block, id, options),
 

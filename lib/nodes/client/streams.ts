@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import type { Route } from "../../model/chain/http/route.ts";
-import { ROUTES } from "../../model/chain/http/routes.ts";
+import { appliedSchema, ROUTES } from "../../model/chain/http/routes.ts";
 import { hex32Schema, u64Schema } from "../../model/chain/json.ts";
 import type { NodeClient } from "../../model/node/node-client.ts";
 import type { Caller } from "./caller.ts";
@@ -51,8 +51,8 @@ export function streamOf<Line, Q, A>(
   };
 }
 
-/** A line about a final block has about 100 characters. */
-const MOST_FINAL_CHARACTERS = 10_000;
+/** A line that only names blocks has at most about 250 characters. */
+const MOST_CHARACTERS = 10_000;
 
 const finalSchema = v.pipe(
   v.object({ height: u64Schema, header_id: hex32Schema }),
@@ -61,6 +61,12 @@ const finalSchema = v.pipe(
 
 /** Returns the call that opens a node's stream of final blocks, if its transport has streams. */
 export function finalStreamOf(caller: Caller): Pick<NodeClient, "finalBlocks"> {
-  const finalBlocks = streamOf(caller, ROUTES.libStream, finalSchema, MOST_FINAL_CHARACTERS);
+  const finalBlocks = streamOf(caller, ROUTES.libStream, finalSchema, MOST_CHARACTERS);
   return finalBlocks ? { finalBlocks } : {};
+}
+
+/** Returns the call that opens an embedded node's stream of applied blocks, if its transport has streams. */
+export function appliedStreamOf(caller: Caller): Pick<NodeClient, "appliedBlocks"> {
+  const appliedBlocks = streamOf(caller, ROUTES.appliedBlocks, appliedSchema, MOST_CHARACTERS);
+  return appliedBlocks ? { appliedBlocks } : {};
 }

@@ -359,15 +359,6 @@ export class ClusterFeed implements BlockFeed {
 }
 
 /**
- * Returns the pause between two requests to one node: a fifth of a slot, between 25 and 400 ms. It is longer for large
- * networks, so that the runner sends at most 250 requests a second.
- * @param isAwaited true if a scripted test waits for changes in the nodes' tips. The pause is then at most 100 ms
- */
-export function feedIntervalMs(slotMs: number, nodes: number, isAwaited = false): number {
-  return Math.max(25, Math.min(isAwaited ? 100 : 400, slotMs / 5), nodes * 4);
-}
-
-/**
  * Returns the error for a node that is on another chain. Each node starts with an empty folder, so only a configuration
  * patch can point it at existing blocks.
  */

@@ -7,6 +7,7 @@ import type { Cluster } from "../../model/backend/cluster.ts";
 import type { Deployment, FoundChain } from "../../model/backend/deployer.ts";
 import type { Spawner } from "../../model/backend/spawner.ts";
 import type { Genesis } from "../../model/chain/types.ts";
+import { feedIntervalMs } from "../../model/evidence/measured.ts";
 import type { SeenBlock } from "../../model/feed.ts";
 import { bootstrapMs } from "../../model/node/chain-definition.ts";
 import { genesisOf } from "../../model/node/node-kind.ts";
@@ -14,7 +15,7 @@ import type { BoundNodes, MetricsUrlOf, PreparedNodes } from "../../model/node/n
 import { hasSteps } from "../../model/steps.ts";
 import { needsOf } from "../../plan/checks/capabilities.ts";
 import { pollUnitMs } from "../../plan/clock.ts";
-import { ClusterFeed, feedIntervalMs } from "../feed/block-feed.ts";
+import { ClusterFeed } from "../feed/block-feed.ts";
 import { BlockNews } from "../feed/block-news.ts";
 import { ChainHealth } from "../health/chain.ts";
 import { ServiceHealth } from "../health/service.ts";

@@ -3,6 +3,7 @@ import test from "node:test";
 import fc from "fast-check";
 import { judgePercentile, percentileBounds, samplesFor } from "../../../lib/expectations/judging/percentiles.ts";
 import { aggregate } from "../../../lib/model/evidence/folds/samples.ts";
+import { exactly } from "../../../lib/model/evidence/measured.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { simulate } from "../../support/simulate.ts";
 
@@ -29,7 +30,13 @@ test("a percentile's bounds hold whatever values the missing samples have", () =
 test("a percentile with too few samples gets a verdict only if more samples couldn't change it", () => {
   const outcome = (samples: readonly number[], percent: number, limit: number, minSamples: number | null) => {
     const value = aggregate(`p${percent}`, samples) ?? 0;
-    return judgePercentile(samples, percent, value, { of: "thresholds", op: "<", limit, minSamples }).outcome;
+    return judgePercentile(samples.map(exactly), percent, exactly(value), {
+      of: "thresholds",
+      op: "<",
+      limit,
+      minSamples,
+      shown: String,
+    }).outcome;
   };
   const [quick, one, two] = [Array(6).fill(1), [1, 1, 1, 1, 1, 9], [1, 1, 1, 1, 9, 9]];
   assert.equal(outcome(quick, 99, 5, null), "inconclusive");

@@ -1,7 +1,17 @@
 import * as v from "valibot";
 import { encodeTx } from "../encoded-tx.ts";
 import { blockSchema, blockToJson, hex32Schema, signedTxSchema, signedTxToJson, u64Schema } from "../json.ts";
-import type { Block, ChainInfo, HeaderId, Hex32, NotePublicKey, Share, SignedTx, TxStatus } from "../types.ts";
+import type {
+  AppliedBlock,
+  Block,
+  ChainInfo,
+  HeaderId,
+  Hex32,
+  NotePublicKey,
+  Share,
+  SignedTx,
+  TxStatus,
+} from "../types.ts";
 import { type Codec, codec, nullable, plain, renamed } from "./codec.ts";
 import {
   blobIdCodec,
@@ -156,6 +166,8 @@ const balanceQuery: RequestShape<{ pk: NotePublicKey; tip?: HeaderId | undefined
 
 const idInPath: RequestShape<{ id: Hex32 }> = { in: "url", schema: v.object({ id: hex32Schema }) };
 
+export const appliedSchema = v.object({ block: hex32Schema, parent: hex32Schema, tip: hex32Schema });
+
 export const ROUTES = {
   chainInfo: query("/cryptarchia/info", chainInfo),
   headers: { ...query("/cryptarchia/headers", ids), request: headersQuery },
@@ -209,6 +221,12 @@ export const ROUTES = {
   membership: { ...call("POST", "/test/da/membership", counter, membership), port: "testing" },
   /** Returns the tips of all branches that the node knows and that can still grow. */
   branches: { ...query("/test/branches", ids), port: "testing" },
+  /** Sends a line for each block that the node applies. */
+  appliedBlocks: {
+    ...query("/test/applied-blocks", none),
+    port: "testing",
+    answer: { type: "lines", mediaType: NDJSON_TYPE, codec: plain(appliedSchema) },
+  } as Route<null, Lines<AppliedBlock>>,
   /** Lists the notes of any key, with their values. */
   notes: { ...query("/test/notes/{pk}", notes), port: "testing", request: balanceQuery } as Route<
     { pk: NotePublicKey; tip?: HeaderId | undefined },

@@ -2,6 +2,8 @@ import { getOrMake } from "../../../core/get-or-make.ts";
 import type { HeaderId } from "../../chain/types.ts";
 import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
+import { between, type Measured, pollGapMs, streamGapMs } from "../measured.ts";
+import { foldApplied, timeMade } from "./applied.ts";
 import type { ChainEvidence, SeenEvent } from "./chain.ts";
 import { foldLeaders } from "./leaders.ts";
 import { foldStakeAlive } from "./reach.ts";
@@ -17,11 +19,16 @@ export interface Arrival {
   readonly madeAt: number;
   /** When the node first showed the block in its chain, or the end of the window if it never did. */
   readonly t: number;
+  /** True if another block has the same height. The node may then have had this block long before it showed it. */
+  readonly hasRival: boolean;
+  /** True if the node's stream told when it had the block. */
+  readonly isStreamed: boolean;
+  /** The time from the block's making until the node had it. */
+  readonly way: Measured;
 }
 
 /**
- * Returns when each canonical block of the judged window reached each node other than its leader. Skips blocks that
- * have a competing block at their height, because a node may have received them without adopting them. Also skips nodes
+ * Returns when each canonical block of the judged window reached each node other than its leader. Skips nodes
  * that were down, paused or cut off.
  */
 export function foldArrivals(
@@ -37,18 +44,31 @@ export function foldArrivals(
     for (let slot = fromSlot; slotStart(window, slot) <= to; slot++) if (!alive.counts(slot, node)) return false;
     return true;
   };
+  const applied = foldApplied(events);
   return canonical.flatMap((block) => {
     const { slot, height } = block;
-    if (slot < window.fromSlot || slot > window.toSlot || byHeight.get(height)?.length !== 1) return [];
+    if (slot < window.fromSlot || slot > window.toSlot) return [];
+    const hasRival = byHeight.get(height)?.length !== 1;
     const { leaders: from = [block.node], at = null } = made.get(block.block) ?? {};
     if (!from.some((node) => alive.counts(slot, node))) return [];
     const start = slotStart(window, slot);
     // Use the logged time only if it lies between the slot's start and the block's first sighting. Any other time comes
     // from a machine whose clock differs from ours.
     const madeAt = at !== null && at >= start && at <= block.t ? at : start;
+    const began = timeMade({ events, plan }, window, block);
     return plan.topology.nodes.flatMap(({ name: node }) => {
-      const t = Math.max(madeAt, shown.get(node)?.get(block.block) ?? window.closedAt);
-      return from.includes(node) || !isPresent(node, slot, t) ? [] : [{ block, from, node, madeAt, t }];
+      const shownAt = shown.get(node)?.get(block.block);
+      const t = Math.max(madeAt, shownAt ?? window.closedAt);
+      const lineAt = applied.get(block.block)?.get(node)?.t ?? Infinity;
+      const isStreamed = lineAt <= t;
+      const end = Math.min(lineAt, t);
+      if (from.includes(node) || !isPresent(node, slot, end)) return [];
+      const since = (time: number, of: number) => Math.max(0, Math.round(time - of));
+      const earliest = isStreamed ? end - streamGapMs(plan) : hasRival ? start : end - pollGapMs(plan);
+      const latest = isStreamed ? end : (shownAt ?? Infinity);
+      const blur = isStreamed ? (began.blur ?? "streamed") : "polled";
+      const way = between(since(earliest, began.most), since(end, began.value), since(latest, began.least), blur);
+      return [{ block, from, node, madeAt, t, hasRival, isStreamed, way }];
     });
   });
 }

@@ -1,6 +1,7 @@
 import { largest } from "../../../core/statistics/extremes.ts";
 import type { RunEvent } from "../../events/events.ts";
 import type { Evidence } from "../../expectation.ts";
+import { between, type Measured, pollGapMs } from "../measured.ts";
 import type { Span } from "../span.ts";
 import { foldChain } from "./chain.ts";
 import { foldUnconnected } from "./peering.ts";
@@ -32,6 +33,8 @@ export interface LagRules {
 export interface Lags {
   /** Each node's longest lag, the longest first. */
   readonly lags: readonly Lag[];
+  /** The longest lag, whose bounds also cover the lags that began or ended between two comparisons. */
+  readonly longest: Measured;
   /** The nodes that were too far behind when the window closed, unless a lasting fault explains it. */
   readonly behind: readonly string[];
   /** The nodes that were compared with another node at some time. */
@@ -64,7 +67,7 @@ export function foldLags({ events, plan }: Evidence, window: Window, rules: LagR
   // Nodes that steps have just connected get the same time to catch up as after a partition.
   const groupsIn = groupFinder(nodes, [...faults, ...foldUnconnected(events, plan.topology.nodes).map(extended)]);
   const groupsAt = (t: number) => groupsIn({ from: t, to: t });
-  const race = new Race(rules.blocks);
+  const race = new Race(rules.blocks, window.openedAt);
   let grewAt = window.openedAt;
   let next = window.openedAt + window.slotMs;
   for (const event of events) {
@@ -79,8 +82,11 @@ export function foldLags({ events, plan }: Evidence, window: Window, rules: LagR
   }
   race.compare(groupsAt(window.closedAt), window.closedAt);
   const recovered = groupsAt(Number.MAX_VALUE);
+  const lags = race.finish();
+  const [longestMs, gapMs] = [largest(lags.map(lagMs), 0), pollGapMs(plan)];
   return {
-    lags: race.finish(),
+    lags,
+    longest: between(Math.max(0, longestMs - gapMs), longestMs, race.mostMs + window.slotMs + gapMs, "polled"),
     behind: recovered.flatMap((group) => race.behindIn(group)),
     compared: race.compared,
     forked: [...forked],
@@ -105,8 +111,8 @@ function forkedNodes(events: readonly RunEvent[], { closedSeq }: Window): Readon
   return forked;
 }
 
-/** A lag that hasn't ended, with the number of blocks that the node lacked when it began. */
-type OpenLag = Lag & { readonly gap: number };
+/** A lag that hasn't ended, with the number of blocks that the node lacked when it began, and the comparison before that. */
+type OpenLag = Lag & { readonly gap: number; readonly since: number };
 
 /** Compares the heights of nodes over time. */
 class Race {
@@ -115,8 +121,12 @@ class Race {
   readonly #blocks: number;
   readonly #longest = new Map<string, Lag>();
   #open = new Map<string, OpenLag>();
+  #comparedAt: number;
+  /** The longest time from the last comparison before a lag to the last one within it. */
+  mostMs = 0;
 
-  constructor(blocks: number) {
+  constructor(blocks: number, openedAt: number) {
+    this.#comparedAt = openedAt;
     this.#blocks = blocks;
   }
 
@@ -142,12 +152,14 @@ class Race {
         // Restart the lag's timer if the node is closing the gap to the others, or has got the blocks that it lacked
         // when the lag began.
         const lasts = lag && gap >= lag.gap && height < lag.fromHeight + lag.gap - this.#blocks;
-        const begin = lasts ? lag : { node, from: t, fromHeight: height, gap, isOpen: true };
+        const begin = lasts ? lag : { node, from: t, fromHeight: height, gap, since: this.#comparedAt, isOpen: true };
+        this.mostMs = Math.max(this.mostMs, t - begin.since);
         this.#open.set(node, { ...begin, to: t, height, othersHeight });
         if (lasts) before.delete(node);
       }
     }
     for (const lag of before.values()) this.#keep({ ...lag, isOpen: false });
+    this.#comparedAt = t;
   }
 
   finish(): readonly Lag[] {

@@ -1,5 +1,6 @@
 import { sum } from "../../../core/statistics/sum.ts";
 import type { EventOf, RunEvent } from "../../events/events.ts";
+import { between, type Measured } from "../measured.ts";
 import type { Window } from "./window.ts";
 
 export const MIB = 1024 ** 2;
@@ -74,6 +75,26 @@ export function aggregate(over: string, samples: readonly number[]): number | nu
     default:
       return percentile(samples, Number(over.slice(1)));
   }
+}
+
+/**
+ * Like {@link aggregate}, for samples with bounds. The function must not fall if a sample rises.
+ * @param value the figure to report, if it differs from that of the samples' values
+ */
+export function measureAll(over: string, samples: readonly Measured[], value?: number): Measured | undefined {
+  const of = (part: "least" | "value" | "most") =>
+    aggregate(
+      over,
+      samples.map((one) => one[part]),
+    );
+  const [least, middle, most] = [of("least"), value ?? of("value"), of("most")];
+  if (least === null || middle === null || most === null) return undefined;
+  const width = (one: Measured | undefined) => (one ? one.most - one.least : 0);
+  const widest = samples.reduce<Measured | undefined>(
+    (best, one) => (width(one) > width(best) ? one : best),
+    undefined,
+  );
+  return between(least, middle, most, widest?.blur);
 }
 
 /** Returns how much a counter has grown. A decrease is treated as a reset to 0. */

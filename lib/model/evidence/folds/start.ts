@@ -1,4 +1,9 @@
+import type { RunEvent } from "../../events/events.ts";
+import type { Evidence } from "../../expectation.ts";
+import { between, type Measured } from "../measured.ts";
+import { firstSeenAt, timeMade } from "./applied.ts";
 import type { SeenEvent } from "./chain.ts";
+import type { Window } from "./window.ts";
 
 /** A transaction or blob that a workload's load generator scheduled. Times are in ms on the run's clock. */
 export interface Start {
@@ -26,6 +31,13 @@ export type Draft<Life> = { -readonly [K in keyof Life]: Life[K] };
 export const MAX_UNHEALTHY_PERCENT = 1;
 
 /** Returns the time from the scheduled send until the including block was first seen. */
-export function latencyOf({ block, intended }: Start): number {
-  return (block?.t ?? intended) - intended;
+export function latencyOf({ block, intended }: Start, events: readonly RunEvent[]): number {
+  return block ? firstSeenAt(events, block) - intended : 0;
+}
+
+/** Returns the time until inclusion with its bounds. A node had the block at some time after it was made. */
+export function measureLatency(life: Start, evidence: Pick<Evidence, "events" | "plan">, window: Window): Measured {
+  const value = latencyOf(life, evidence.events);
+  const made = life.block && timeMade(evidence, window, life.block);
+  return between(Math.max(0, (made?.least ?? 0) - life.intended), value, value, made?.blur ?? "polled");
 }

@@ -49,6 +49,13 @@ export interface Unheard {
   readonly isCertain: boolean;
 }
 
+/** A node that lost more than the allowed share of its blocks without an explanation, which may be chance. */
+export interface Excess {
+  readonly node: string;
+  readonly lost: number;
+  readonly of: number;
+}
+
 interface Blocks {
   readonly canonical: readonly SeenEvent[];
   readonly fates: readonly BlockFate[];
@@ -60,6 +67,8 @@ export interface Limits {
   readonly maxLostPercent: number;
   readonly falseAlarm: number;
   readonly afterFaultMs: number;
+  /** Set to also find the nodes whose losses are above the limit, but prove nothing yet. */
+  readonly findsExcess?: boolean;
 }
 
 /**
@@ -71,8 +80,12 @@ export function judgeLostBlocks(
   { events, plan }: Evidence,
   window: Window,
   { canonical, fates, arrivals }: Blocks,
-  { maxLostPercent, falseAlarm, afterFaultMs }: Limits,
-): { readonly unheard: readonly Unheard[]; readonly suspects: readonly string[] } {
+  { maxLostPercent, falseAlarm, afterFaultMs, findsExcess }: Limits,
+): {
+  readonly unheard: readonly Unheard[];
+  readonly suspects: readonly string[];
+  readonly excesses: readonly Excess[];
+} {
   const { nodes } = plan.topology;
   const made = foldLeaders(events);
   const { isUndisturbed, wasLinked } = foldStakeAlive({ events, plan }, window);
@@ -115,6 +128,7 @@ export function judgeLostBlocks(
     ({ node }) => node,
   );
   const suspects: string[] = [];
+  const excesses: Excess[] = [];
   const found = [...byNode].flatMap(([node, own]): Unheard[] => {
     const lost = own.map(({ fate }) => fate).filter((fate): fate is Lost => fate.loss !== null);
     const inChain = own.length - lost.length;
@@ -124,7 +138,8 @@ export function judgeLostBlocks(
     const last = since.filter((one) => unheardMs(one) > leastInStreakMs);
     const isQuiet = last.length === 0 && since.length < SUSPECT_TIES;
     // Return early for most nodes, because the code below is slow in a large network.
-    if (isQuiet && !tooMany(lost.filter((one) => apartMs(one) > LEAST_TIE_MS).length, inChain)) return [];
+    if (isQuiet && !findsExcess && !tooMany(lost.filter((one) => apartMs(one) > LEAST_TIE_MS).length, inChain))
+      return [];
     const tie = tieMs(node, arrivals(), window);
     const unexplained = lost.filter((one) => apartMs(one) > Math.max(LEAST_TIE_MS, tie) && !isFault(node, one));
     // Blocks that lost a tie or were lost soon after a fault don't prove that the node is broken. But they can make it
@@ -142,6 +157,9 @@ export function judgeLostBlocks(
       tooMany(test.unexplained.filter((one) => !isMachine(one)).length, test.kept),
     );
     const [first] = tests;
+    const of = unexplained.length + inChain;
+    if (!first && findsExcess && 100 * unexplained.length > maxLostPercent * of)
+      excesses.push({ node, lost: unexplained.length, of });
     if (!first) return [];
     const gossipMs = Math.max(LEAST_TIE_MS, tie) + blendDelaySlots(plan) * window.slotMs;
     return [
@@ -156,7 +174,7 @@ export function judgeLostBlocks(
       },
     ];
   });
-  return { unheard: found.sort((a, b) => b.unexplained.length - a.unexplained.length), suspects };
+  return { unheard: found.sort((a, b) => b.unexplained.length - a.unexplained.length), suspects, excesses };
 }
 
 /**

@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import type { HeaderId } from "../../../model/chain/types.ts";
 import type { Machine } from "../machine/types.ts";
 
@@ -16,20 +15,4 @@ export function finalSince(machine: Machine, old: FinalBlock, lib: HeaderId): Fi
     id = machine.block(id)?.header.parent;
   }
   return ids.reverse().map((id, i) => ({ id, height: old.height + 1 + i }));
-}
-
-/** Publishes newly finalised blocks to subscribers. */
-export class FinalBlocks {
-  readonly #listeners = new Set<(block: FinalBlock) => void>();
-
-  publish(blocks: readonly FinalBlock[]): void {
-    for (const block of blocks) for (const listener of this.#listeners) listener(block);
-  }
-
-  /** Calls the listener for each block that is finalised from now on, until the signal aborts. */
-  async follow(listener: (block: FinalBlock) => void, signal: AbortSignal): Promise<void> {
-    this.#listeners.add(listener);
-    if (!signal.aborted) await once(signal, "abort");
-    this.#listeners.delete(listener);
-  }
 }

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../core/clock.ts";
-import type { SignedTx } from "../../../model/chain/types.ts";
+import type { AppliedBlock, SignedTx } from "../../../model/chain/types.ts";
 import type {
   Dispersed,
   DisperseRequest,
@@ -26,6 +26,7 @@ export interface MachineLoopOptions {
   send(to: string, message: Message): void;
   /** Called with the blocks that became final in a step, oldest first. */
   onFinal(blocks: readonly FinalBlock[]): void;
+  onApplied(block: AppliedBlock): void;
   /** Called if a step throws, for example on a full disk. The state machine takes no further steps. */
   onCrash(error: unknown): void;
 }
@@ -104,6 +105,8 @@ export class MachineLoop {
     switch (output.type) {
       case "persist":
         return;
+      case "applied":
+        return this.#options.onApplied(output.applied);
       case "send":
         return this.#options.send(output.to, output.message);
       case "log":

@@ -5,13 +5,14 @@ import { crashText } from "../../../core/errors.ts";
 import { randomStream } from "../../../core/random.ts";
 import { systemClock as clock, wallNow } from "../../../host/machine/system-clock.ts";
 import type { ApiPort } from "../../../model/chain/http/route.ts";
-import type { Genesis } from "../../../model/chain/types.ts";
+import type { AppliedBlock, Genesis } from "../../../model/chain/types.ts";
 import type { Machine, Message } from "../machine/types.ts";
 import { createNodeMachine } from "../misbehaviour/create.ts";
 import { atStop } from "../misbehaviour/misbehaviour.ts";
+import { BlockStream } from "./block-stream.ts";
 import { genesisOfConfig, machineConfig, type NodeConfig } from "./config.ts";
 import { DaTraffic } from "./da-traffic.ts";
-import { FinalBlocks } from "./final-blocks.ts";
+import type { FinalBlock } from "./final-blocks.ts";
 import { Dispatch } from "./http/dispatch.ts";
 import { createHandlers } from "./http/handlers.ts";
 import { serveHttp } from "./http/server.ts";
@@ -50,7 +51,8 @@ export async function serveNode(
   const machine = createNodeMachine(machineConfig(config, genesis), store.snapshot(), now());
   const ended = Promise.withResolvers<void>();
   const da = new DaTraffic();
-  const finalBlocks = new FinalBlocks();
+  const finalBlocks = new BlockStream<FinalBlock>();
+  const appliedBlocks = new BlockStream<AppliedBlock>();
   const loop = new MachineLoop({
     machine,
     store,
@@ -61,6 +63,7 @@ export async function serveNode(
       if (da.sent(to, message)) transport.send(to, encode(message));
     },
     onFinal: (blocks) => finalBlocks.publish(blocks),
+    onApplied: (block) => appliedBlocks.publish([block]),
     onCrash: ended.reject,
   });
   teardown.defer(() => loop.stop());
@@ -89,6 +92,7 @@ export async function serveNode(
     machine,
     loop,
     finalBlocks,
+    appliedBlocks,
     da,
     answered,
     connections: () => ({ ...transport.counts(), directions: transport.directions() }),

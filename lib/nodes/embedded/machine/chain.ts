@@ -30,6 +30,7 @@ export class Chain {
     this.#outbox.persist({ type: "block", block, height: node.height });
     const move = this.tree.consider(node);
     if (move) this.#follow(move);
+    this.#outbox.applied({ block: block.id, parent: block.header.parent, tip: this.tree.tip.id });
     return node;
   }
 

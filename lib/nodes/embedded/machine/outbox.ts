@@ -1,3 +1,4 @@
+import type { AppliedBlock } from "../../../model/chain/types.ts";
 import type { Dispersed, LogLevel, Message, Output, PersistRecord, Refusal } from "./types.ts";
 
 /** Collects the outputs of a step, in order. */
@@ -8,6 +9,10 @@ export class Outbox {
 
   persist(record: PersistRecord): void {
     this.#outputs.push({ type: "persist", record });
+  }
+
+  applied(applied: AppliedBlock): void {
+    this.#outputs.push({ type: "applied", applied });
   }
 
   send(to: string, message: Message): void {

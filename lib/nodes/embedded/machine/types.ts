@@ -1,4 +1,5 @@
 import type {
+  AppliedBlock,
   BlobId,
   Block,
   ChainInfo,
@@ -88,6 +89,7 @@ export type LogLevel = "DEBUG" | "INFO" | "WARN" | "ERROR";
 /** An action for the machine's host. Outputs must be carried out in order. */
 export type Output =
   | { readonly type: "persist"; readonly record: PersistRecord }
+  | { readonly type: "applied"; readonly applied: AppliedBlock }
   | { readonly type: "send"; readonly to: string; readonly message: Message }
   | { readonly type: "submitted"; readonly call: number; readonly refusal: Refusal | null }
   | { readonly type: "dispersed"; readonly call: number; readonly result: Dispersed }

@@ -85,6 +85,7 @@ export function createHandlers(node: NodeParts): Handlers {
       };
     },
     roundTrips: ({ timeout_ms }) => node.roundTrips(timeout_ms),
+    appliedBlocks: () => (send, signal) => node.appliedBlocks.follow(send, signal),
     branches: () => machine.branchTips(),
     notes: ({ pk, tip = machine.info().tip }) => {
       const notes = machine.notes(pk, tip);

@@ -1,9 +1,10 @@
 import type { LinkConditions } from "../../../../model/chain/http/link-conditions.ts";
-import type { NotePublicKey } from "../../../../model/chain/types.ts";
+import type { AppliedBlock, NotePublicKey } from "../../../../model/chain/types.ts";
 import type { Machine } from "../../machine/types.ts";
+import type { BlockStream } from "../block-stream.ts";
 import type { NodeConfig } from "../config.ts";
 import type { DaTraffic } from "../da-traffic.ts";
-import type { FinalBlocks } from "../final-blocks.ts";
+import type { FinalBlock } from "../final-blocks.ts";
 import type { MachineLoop } from "../machine-loop.ts";
 import type { ConnectionCounts } from "../transport/transport.ts";
 
@@ -14,7 +15,8 @@ export interface NodeParts {
   readonly knownKeys: ReadonlySet<NotePublicKey>;
   readonly machine: Machine;
   readonly loop: Pick<MachineLoop, "handle" | "submit" | "disperse">;
-  readonly finalBlocks: FinalBlocks;
+  readonly finalBlocks: BlockStream<FinalBlock>;
+  readonly appliedBlocks: BlockStream<AppliedBlock>;
   readonly da: DaTraffic;
   connections(): ConnectionCounts & { readonly directions: ReadonlyMap<string, "inbound" | "outbound"> };
   /** Adds the peer as a neighbour. Returns true if that peer is already connected. */

@@ -87,6 +87,15 @@ test("the embedded node serves every route of the HTTP API", async (t) => {
     assert.equal(block?.header.parent, first.header_id);
   });
 
+  await t.test("the embedded node streams the blocks that it applies", async () => {
+    called.add("GET /test/applied-blocks");
+    const { contentType, lines } = await firstLines(`${validator.testing}/test/applied-blocks`, 1);
+    assert.equal(contentType, NDJSON_TYPE);
+    const [first] = lines.map((line) => JSON.parse(line));
+    assert.deepEqual(Object.keys(first), ["block", "parent", "tip"]);
+    assert.equal((await validator.client.block(first.block))?.header.parent, first.parent);
+  });
+
   await t.test("the embedded node reports its peer connections", async () => {
     // Both nodes dial, so the second attempt may still be in flight.
     await until("the end of all attempts to connect", async () => {
