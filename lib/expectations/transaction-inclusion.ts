@@ -56,7 +56,7 @@ const schema = v.strictObject({
   maxRefusedPercent: v.optional(percent, 1),
   /**
    * Maximum percentage of its accepted transactions that a node may drop. Unless you raise this limit, a single
-   * transaction that a node provably lost fails the run.
+   * transaction that a node provably lost fails the run. If you change it, a higher share never passes.
    */
   maxDroppedPercent: v.optional(percent, USUAL_DROPPED_PERCENT),
   /**

@@ -132,7 +132,7 @@ export const UNLISTED_MEMBERS: Readonly<Record<string, readonly string[]>> = {
     ...["wallet", "ledger", "slots", "forkDigest", "currentSlot", "awaitsGenesis", "startPhase", "declarations"],
     ...["blendRole", "peerIds", "dial", "finalBlocks", "finalIn", "market", "branches", "roundTrips", "impose"],
     ...["own", "close", "transport", "block", "blockEvents", "submit", "disperse", "share", "daMembership"],
-    ...["balance", "blockNews", "newBlocks"],
+    ...["balance", "blockNews", "newBlocks", "appliedBlocks"],
   ],
   RunContext: ["recorded", "signAhead", "health", "wallAtStart", "nodeKind"],
   Service: ["wasStopped", "request", "lacks"],

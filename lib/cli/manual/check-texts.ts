@@ -801,7 +801,8 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
   resources: {
     catches: ["The check fails if any node uses more CPU time or memory than you allow."],
     misses: [
-      "The check reads each process's usage from `/proc` once a second. The result is therefore inconclusive in simulations, and on systems other than Linux.",
+      "The check reads each process's usage from `/proc` once a second. The result is therefore inconclusive in simulations, and on systems other than Linux. Docker doesn't report a container's peak, so a limit on memory can't pass with the `compose` backend.",
+      "If a fault ends a process, the check doesn't see the last second of that process.",
     ],
   },
   growth: {
@@ -833,7 +834,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
       "The report draws each sampled metric with its limits, and `why` tells you during which faults the limit was broken.",
     ],
     misses: [
-      "The nodes' metrics and resource use are sampled once a second, so the check can miss a shorter spike.",
+      "The result is inconclusive if the run doesn't know the metric exactly enough to tell whether the limit held.",
       "The result is inconclusive if a metric has no samples.",
     ],
   },
@@ -854,7 +855,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
     ],
     misses: [
       "The check sends one request at a time, so it doesn't test concurrent requests.",
-      "The measured times include the time that nomos-run needs to read each answer. Requests are sent in batches, and a batch with a failed request is discarded. The result is inconclusive if fewer than 100 samples remain.",
+      "The measured times include the time that nomos-run needs to read each answer. Requests are sent in batches, and a failed request loses the times of its batch. The result is inconclusive if these times could have broken the limit, or if fewer than 100 samples remain. In a simulation, a node that runs answers every request in 2 ms.",
     ],
   },
   logs: {

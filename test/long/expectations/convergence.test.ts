@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { convergence } from "../../../lib/expectations/convergence.ts";
+import { pollGapMs } from "../../../lib/model/evidence/measured.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { minority } from "../../../lib/workloads/faults/targets.ts";
@@ -221,8 +222,9 @@ test("the convergence check passes in a run with restarts, and fails with a stri
   assert.equal(judged?.outcome, "passed", judged?.summary);
   const slowest = Number(judged?.figures.slowestMs);
   const evidence = { plan: run.plan, events: run.events, occupancy: () => 0.9, judgementOf: () => undefined };
-  const tighter = convergence.judge(evidence, optionsOf(convergence, { withinMs: slowest - 1 }));
-  assert.equal(tighter.outcome, "failed");
+  const within = (withinMs: number) => convergence.judge(evidence, optionsOf(convergence, { withinMs })).outcome;
+  assert.equal(within(slowest - 1), "inconclusive", "polling may explain that");
+  assert.equal(within(slowest - pollGapMs(run.plan) - 1), "failed");
 });
 
 test("the convergence check measures how long both sides need to share a chain after a partition", async () => {
@@ -240,6 +242,9 @@ test("the convergence check measures how long both sides need to share a chain a
   assert.ok(slowest > 0, judged?.summary);
   const evidence = { plan: split, events, occupancy: () => 0.9, judgementOf: () => undefined };
   const tighter = convergence.judge(evidence, optionsOf(convergence, { withinMs: slowest / 2 }));
-  assert.equal(tighter.outcome, "failed");
-  assert.match(tighter.findings[0] ?? "", /partition of .*: all nodes shared a chain .* later/);
+  assert.equal(tighter.outcome, "inconclusive");
+  assert.match(
+    tighter.summary,
+    /the slowest after \S+, but may have been anything from 0\S* to \S+, because .* polled/,
+  );
 });

@@ -59,12 +59,19 @@ test("node metrics are parsed together with their labels", () => {
 });
 
 test("a violated threshold on a node metric names the node", () => {
-  assert.equal(judge("max(pending)", "<=", 9).outcome, "passed");
   const failed = judge("max(pending)", "<", 9);
   assert.equal(failed.outcome, "failed");
   assert.equal(failed.summary, "max(pending) < 9: it was 9 on validator-1");
   assert.equal(judge("last(pending)", "<=", 1).outcome, "passed");
   assert.equal(judge("min(pending)", ">=", 1).summary, "min(pending) >= 1: it was 0 on validator-0");
+});
+
+test("a limit that a gauge can break between two samples doesn't pass", () => {
+  const peak = judge("max(pending)", "<=", 1_000);
+  assert.equal(peak.outcome, "inconclusive");
+  assert.match(peak.summary, /but may have been higher, .*; a threshold on a percentile of the samples would decide$/);
+  assert.equal(judge("min(pending) on validator-1", ">=", 1).outcome, "inconclusive");
+  assert.equal(judge("max(pending) on validator-1", ">=", 9).outcome, "passed");
 });
 
 test("the thresholds check is inconclusive when a node lacks a metric", () => {
@@ -227,7 +234,7 @@ test("the list of known metrics matches those of a running node", async () => {
 });
 
 test("a threshold can apply to a single node", async () => {
-  assert.equal(judge("max(pending) on validator-0", "<", 5).outcome, "passed");
+  assert.equal(judge("mean(pending) on validator-0", "<", 1).outcome, "passed");
   assert.equal(
     judge("max(pending) on validator-1", "<", 5).summary,
     "max(pending) on validator-1 < 5: it was 9 on validator-1",

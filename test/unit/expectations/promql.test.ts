@@ -34,6 +34,13 @@ test("promql passes although a series appears late and one query times out", () 
   );
 });
 
+test("promql doesn't pass an excess that may have lasted too long between two queries", () => {
+  const excess = (second: number) => (second === 30 ? { values: { "lag{}": 5 }, error: null } : GOOD);
+  const lasting = (forMs: number) => judge(excess, { rules: [{ query: "lag", op: "<", limit: 1, forMs }] });
+  assert.match(lasting(1_500), /^inconclusive.*beyond the limit for up to 2s between two queries/);
+  assert.match(lasting(2_500), /^passed/);
+});
+
 test("promql is inconclusive when the server is silent for long, however many answers came before", () => {
   for (const answering of [12, 42]) {
     const hangs = (second: number) => (second < answering ? GOOD : TIMEOUT);

@@ -73,6 +73,17 @@ test("the propagation check tolerates a node whose blocks lose every tie between
   }
 });
 
+test("a loss above a limit that the user wrote is inconclusive while it may be chance", () => {
+  const evidence = record({ earlier: 3, blocks: 6 }).evidence();
+  const { outcome, summary } = propagation.judge(evidence, optionsOf(propagation, { maxLostPercent: 20 }));
+  assert.equal(outcome, "inconclusive");
+  assert.match(summary, /^validator-2 lost 6 of 6 blocks, and at most 20 % are allowed; about 10 of its blocks would/);
+  assert.equal(
+    propagation.judge(record({}).evidence(), optionsOf(propagation, { maxLostPercent: 20 })).outcome,
+    "passed",
+  );
+});
+
 test("the propagation check ignores blocks that are lost soon after a restart, but counts later ones", () => {
   const before = (recording: Recording, height: number) => {
     if (height !== 1) return;
@@ -127,6 +138,12 @@ test("a block's propagation time counts from its proposal, and a threshold can l
   for (let height = 1; height <= 20; height++) {
     const [slot, tip] = [5 * height, `b${height}`];
     recording.block(height, { slot, on: HEARD });
+    recording.at(slot * 1_000 + 800, "block.applied", {
+      node: "validator-2",
+      block: tip,
+      parent: `b${height - 1}`,
+      tip,
+    });
     recording.at(slot * 1_000 + 800, "chain.view", { node: "validator-2", tip, height, slot, lib: "", libHeight: 0 });
     recording.at(slot * 1_000 + 900, "block.proposed", { node: "validator-0", block: tip, at: slot * 1_000 + 400 });
   }

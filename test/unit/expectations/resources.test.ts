@@ -12,17 +12,19 @@ const judge = (recording: Recording, limits: PlannedComponent["options"]) =>
   resources.judge(recording.evidence(), optionsOf(resources, { ...NONE, ...limits }));
 
 /** validator-0 uses a tenth of a core and 100 MiB, validator-1 half a core and 200 MiB, and is restarted at 10 s. */
-function recorded(nodes = ["validator-0", "validator-1"]): Recording {
+function recorded(nodes = ["validator-0", "validator-1"], peakMiB = (_t: number): number | null => 0): Recording {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (let t = 4_000; t <= 20_000; t += 1_000) {
     for (const node of nodes) {
       const restarted = node === "validator-1" && t >= 10_000;
       const since = (restarted ? t - 10_000 : t) / 1_000;
+      const [residentMiB, peak] = [node === "validator-0" ? 100 : 200, peakMiB(t)];
       recording.at(t, "node.usage", {
         node,
         start: restarted ? 2 : 1,
         cpuSeconds: since * (node === "validator-0" ? 0.1 : 0.5),
-        residentBytes: (node === "validator-0" ? 100 : 200) * MIB,
+        residentBytes: residentMiB * MIB,
+        ...(peak !== null && { peakBytes: Math.max(residentMiB, peak) * MIB }),
         privateBytes: 50 * MIB,
       });
     }
@@ -43,6 +45,27 @@ test("the resources check names the node that exceeds a limit, and its usage", (
     "validator-1 used 50.0 % of a core, at most 40 allowed",
     "validator-1 used 200.0 MiB resident, at most 150 allowed",
   ]);
+});
+
+test("a limit on memory doesn't pass if a peak between two samples may have broken it", () => {
+  const outcomes = (peakMiB: (t: number) => number | null) =>
+    [{ maxResidentMiB: 300 }, { maxPrivateMiB: 300 }].map(
+      (limit) => judge(recorded(undefined, peakMiB), limit).outcome,
+    );
+  assert.deepEqual(
+    outcomes((t) => (t < 15_000 ? 0 : 900)),
+    ["failed", "inconclusive"],
+  );
+  assert.deepEqual(
+    outcomes(() => 900),
+    ["inconclusive", "inconclusive"],
+    "the peak may lie before the window",
+  );
+  assert.deepEqual(
+    outcomes(() => null),
+    ["inconclusive", "inconclusive"],
+    "the backend knows no peak",
+  );
 });
 
 test("the resources check is inconclusive when a node was not measured", () => {
@@ -70,5 +93,6 @@ test("the measured resource use matches what the process itself reports", () => 
   assert.ok(usage && usage.cpuSeconds >= least - 0.1 && usage.cpuSeconds <= most + 0.1, `${usage?.cpuSeconds} s`);
   assert.ok(Math.abs((usage?.residentBytes ?? 0) / process.memoryUsage.rss() - 1) < 0.1);
   assert.ok((usage?.privateBytes ?? 0) > 0 && (usage?.privateBytes ?? 0) <= (usage?.residentBytes ?? 0));
+  assert.ok(Math.abs((usage?.peakBytes ?? 0) / (1_024 * process.resourceUsage().maxRSS) - 1) < 0.1);
   assert.equal(processUsage(2 ** 22 + 1), null);
 });

@@ -72,6 +72,13 @@ test("the transaction-inclusion check blames no node when the number of dropped 
   assert.equal(judge(run({ taken: 25, again: 4 })).outcome, "failed");
 });
 
+test("drops above a limit that the user wrote are inconclusive while they may be chance", () => {
+  const options = optionsOf(transactionInclusion, { maxDroppedPercent: 20 });
+  const { outcome, summary } = transactionInclusion.judge(run({ taken: 25, again: 2 }).evidence(), options);
+  assert.equal(outcome, "inconclusive");
+  assert.match(summary, /^validator-1 dropped 2 of 2 .*; about 9 such transactions would tell that from chance/);
+});
+
 test("the transaction-inclusion check excuses a node that forwarded the transactions, led no block or was paused", () => {
   assert.equal(judge(run({ taken: 25, again: 8, duplicate: true })).outcome, "passed");
   assert.equal(judge(run({ taken: 25, again: 8, leader: "validator-0" })).outcome, "passed");

@@ -213,10 +213,11 @@ test("a latency percentile passes at its limit and fails above it", () => {
   const { figures } = judge(run());
   const p90 = Number(figures.inclusionP90Ms);
   assert.equal(judge(run(), { p90Ms: p90 }).outcome, "passed");
-  const slow = judge(run(), { p90Ms: p90 - 1, p50Ms: 60_000 });
+  assert.equal(judge(run(), { p90Ms: p90 - 1 }).outcome, "inconclusive", "the block may be older than its sighting");
+  const slow = judge(run(), { p90Ms: p90 - 1_010, p50Ms: 60_000 });
   assert.equal(slow.outcome, "failed");
-  assert.match(slow.summary, /p90 until inclusion 11\.\d+s \(at most 11\.\d+s allowed\)/);
-  assert.equal(slow.limits.p90Ms, p90 - 1);
+  assert.match(slow.summary, /p90 until inclusion 11\.\d+s \(at most 10\.\d+s allowed\)/);
+  assert.equal(slow.limits.p90Ms, p90 - 1_010);
 });
 
 test("the limit on the load generator's missed sends is configurable", () => {
