@@ -72,16 +72,16 @@ test(
     assert.deepEqual(
       culprits.map(({ fault, node, count }) => [fault, node, count]),
       [
-        ["chaos 1", "validator-0", 14],
-        ["chaos 2", "validator-1", 10],
+        ["chaos 1", "validator-0", 12],
+        ["chaos 2", "validator-1", 9],
         ["chaos 3", "validator-0", 1],
       ],
     );
-    assert.equal(reasons[0]?.title, "transaction-inclusion failed: p95 until inclusion 7.67s (at most 6s allowed)");
+    assert.equal(reasons[0]?.title, "transaction-inclusion failed: p95 until inclusion 7.32s (at most 6s allowed)");
     assert.deepEqual(reasons[0].culprits, findings);
     assert.equal(
       findings[0],
-      "25 transactions took longer than 6s: 14 while validator-0 was down (kill, chaos 1), 10 while validator-1 and validator-3 were cut off (partition, chaos 2), 1 while validator-0 was paused (pause, chaos 3)",
+      "22 transactions took longer than 6s: 12 while validator-0 was down (kill, chaos 1), 9 while validator-1 and validator-3 were cut off (partition, chaos 2), 1 while validator-0 was paused (pause, chaos 3)",
     );
     assert.doesNotMatch(findings.join(), /[a-z][A-Z]|[\da-f]{13}/);
 

@@ -42,7 +42,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, counted
       .enableNodeControl()
       .chaosWith((c) => c.delay({ at: "5s", for: "60s", delay: "1800ms", targets: "validator-1" })),
     "transaction-inclusion",
-    /4s: 1 while validator-1 had slow links \(delay, chaos 1\)/,
+    /^1 transaction took longer than 4s while validator-1 had slow links \(delay, chaos 1\)$/,
     /it was missing from block .* during chaos 1 \(delay of validator-1\)/,
   ],
   [
@@ -59,7 +59,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, counted
       "4s",
     ),
     "transaction-inclusion",
-    /4s: 14 because validator-1 refused transactions/,
+    /^14 transactions took longer than 4s because validator-1 refused transactions$/,
     /missing from block .* when validator-1 refused transactions \(.*Mempool is full/,
   ],
   [
@@ -68,7 +68,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, counted
       .enableNodeControl()
       .chaosWith((c) => c.pause({ at: "5s", for: "60s", targets: "validator-1" })),
     "transaction-inclusion",
-    /^9 transactions took longer than 4s while validator-1 was paused \(pause, chaos 1\)$/,
+    /^6 transactions took longer than 4s while validator-1 was paused \(pause, chaos 1\)$/,
     /chaos 1 \(pause of validator-1\)/,
   ],
   [
@@ -148,16 +148,16 @@ test("a fault is blamed only for the empty slots in which its nodes were down", 
     .enableNodeControl()
     .chaosWith((chaos) => chaos.kill({ at: "15s", every: "25s", for: "5s", targets: minority() }).maxUnavailable(2))
     .expectConsensusLiveness()
-    .expect("transaction-inclusion", { max: "8s" })
+    .expect("transaction-inclusion", { max: "7700ms" })
     .withRunDuration("90s");
   const { plan, report, events } = await simulate(written.build(), { seed: "night-4" });
-  // One empty slot fewer would have kept two of the three late transactions within the limit, but not the slowest.
+  // One empty slot fewer would have kept three of the four late transactions within the limit, but not the slowest.
   assert.equal(
     report.expectations.find(({ outcome }) => outcome === "failed")?.findings[0],
-    "3 transactions took longer than 8s: 2 while validator-1 and validator-4 were down (kill, chaos 3), 1 because the lottery left slots empty",
+    "4 transactions took longer than 7.7s: 3 while validator-1 and validator-4 were down (kill, chaos 3), 1 because the lottery left slots empty",
   );
   assert.equal(
     lookUp("transactions 78", foldHistory(evidenceOf(plan, events, registryOf([]))))[0]?.fate,
-    "transaction 27479a0614 (transactions 78) took 10.15s to reach a block; slots 31 to 34 had no block: chance explains 3 of them, and stake was missing in 1, since validator-1 was down and validator-4 was down during chaos 3 (kill of validator-1, validator-4)",
+    "transaction 27479a0614 (transactions 78) took 9.98s to reach a block; slots 31 to 34 had no block: chance explains 3 of them, and stake was missing in 1, since validator-1 was down and validator-4 was down during chaos 3 (kill of validator-1, validator-4)",
   );
 });

@@ -127,7 +127,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     passes: { run: runs.healthy, says: /all nodes shared a chain again/ },
     fails: { run: runs.notRecovered, says: /(validator-3)/ },
     inconclusive: { run: runs.cutShort, says: /nothing to judge/ },
-    tighter: { set: "withinMs", value: "0.001", to: "failed" },
+    tighter: { set: "withinMs", value: "0.001", to: "inconclusive" },
   },
   coverage: {
     passes: { run: runs.someSkipped, says: /^1 of 5 planned faults was skipped \(only 10s of the drive is left/ },

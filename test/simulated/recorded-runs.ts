@@ -350,7 +350,7 @@ async function withUsage(
     const { t, node, height } = event;
     const bytes = bytesOf(node, height);
     if (bytes === null) return [event];
-    const usage = { cpuSeconds: 1, residentBytes: bytes, privateBytes: bytes };
+    const usage = { cpuSeconds: 1, residentBytes: bytes, privateBytes: bytes, peakBytes: bytes };
     return [event, { v: 1, seq: 0, t, type: "node.usage", node, start: 1, ...usage }];
   });
   const expectations = [...plan.expectations, { ...expectation, name: expectation.kind, custom: false }];

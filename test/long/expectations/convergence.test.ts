@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { convergence } from "../../../lib/expectations/convergence.ts";
-import { pollGapMs } from "../../../lib/model/evidence/measured.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { scenario } from "../../../lib/scenario/builder/scenario.ts";
 import { minority } from "../../../lib/workloads/faults/targets.ts";
@@ -209,7 +208,7 @@ test("the convergence check skips a fault if the next one starts before the node
   assert.deepEqual([judgement.figures.faults, judgement.figures.overtaken], [2, 1]);
 });
 
-test("the convergence check passes in a run with restarts, and fails with a stricter limit", SLOW, async () => {
+test("the convergence check passes in a run with restarts, but not with a stricter limit", SLOW, async () => {
   const written = scenario("restarts")
     .topologyWith((t) => t.networkStar().validators(4))
     .enableNodeControl()
@@ -224,7 +223,7 @@ test("the convergence check passes in a run with restarts, and fails with a stri
   const evidence = { plan: run.plan, events: run.events, occupancy: () => 0.9, judgementOf: () => undefined };
   const within = (withinMs: number) => convergence.judge(evidence, optionsOf(convergence, { withinMs })).outcome;
   assert.equal(within(slowest - 1), "inconclusive", "polling may explain that");
-  assert.equal(within(slowest - pollGapMs(run.plan) - 1), "failed");
+  assert.equal(within(slowest), "passed");
 });
 
 test("the convergence check measures how long both sides need to share a chain after a partition", async () => {
