@@ -43,7 +43,7 @@ export function feedIntervalMs(slotMs: number, nodes: number, isAwaited = false)
 /** The time that the requests of one poll may take. Longer delays are trouble of the machine, or a slow node. */
 const REQUESTS_MS = 100;
 /** The time that a line of a stream may take from a node to the runner's clock. */
-const LINE_MS = 50;
+const LINE_MS = 100;
 
 /** Returns how long after a change of a node's chain a poll may show it. */
 export function pollGapMs({ consensus, topology }: Plan): number {
