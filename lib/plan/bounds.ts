@@ -20,6 +20,8 @@ export const MAX_LINKS = 500_000;
  * slot by slot.
  */
 export const MAX_WINDOW_SLOTS = 100_000;
+/** The maximum number of faults in a run, which is enough for one every 10 s of the longest run with 2 s slots. */
+export const MAX_FAULTS = 20_000;
 /** The minimum fraction of slots that must be expected to have a block. */
 export const MIN_OCCUPANCY = 0.001;
 

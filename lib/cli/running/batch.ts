@@ -108,7 +108,8 @@ function readAxis(written: string): readonly SetField[] {
   if (values.some((each) => each === "")) {
     throw valueError(`--matrix ${written} has an empty value`, "Write --matrix path=value,value.");
   }
-  const duplicate = values.find((each, i) => values.indexOf(each) < i);
+  const unseen = new Set(values);
+  const duplicate = values.find((each) => !unseen.delete(each));
   if (duplicate !== undefined) {
     throw valueError(
       `--matrix ${written} has the value ${duplicate} twice`,

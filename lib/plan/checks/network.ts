@@ -1,7 +1,7 @@
 import type { Plan } from "../../model/plan.ts";
 import { TWIN } from "../../model/twins.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
-import { MAX_LINKS, MAX_NODES } from "../bounds.ts";
+import { MAX_LINKS, MAX_NODES, MAX_WALLETS } from "../bounds.ts";
 import { linkCount } from "../topology/topology.ts";
 import type { WrittenDocument } from "../written.ts";
 import type { CheckContext } from "./context.ts";
@@ -89,6 +89,10 @@ export function checkPatches({ plan, nodeKind }: CheckContext): ValidationError[
 /** Checks that each wallet gets at least one token. */
 export function checkFunds(wallets: Plan["wallets"]): ValidationError[] {
   const { count, totalFunds } = wallets;
+  if (count > MAX_WALLETS) {
+    const message = `the plan has ${count} wallets, but at most ${MAX_WALLETS} are allowed`;
+    return [{ code: "NR-PLAN-COUNT", path: "wallets.count", message, hint: "Use fewer wallets." }];
+  }
   if (totalFunds >= count) return [];
   const message = `${totalFunds} tokens are too few for ${count} wallets: each needs at least 1`;
   const hint = `Use at least ${count} tokens, or at most ${totalFunds} wallets.`;

@@ -8,14 +8,14 @@ import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.
 import { namedValues } from "../../model/plan-wallets.ts";
 import { kindName } from "../../model/traits.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
-import { MAX_NAMED_NOTES, MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
+import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
 import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
 import { checkOptions, knownWorkloads } from "../components.ts";
 import { longerDrive } from "../fit.ts";
 import { healthyNetwork, settleSlotsOf } from "../forecast.ts";
 import { wanted } from "../option-errors.ts";
 import { within } from "../problem.ts";
-import { chance, metric, shown } from "../shown.ts";
+import { chance, shown } from "../shown.ts";
 import type { CheckContext } from "./context.ts";
 import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 
@@ -33,13 +33,15 @@ export function checkPlan(context: CheckContext): ValidationError[] {
     ({ path }) =>
       !known.some((one) => one.path === path) && wrong.sound(/^(da|topology)\./.test(path) ? "topology" : path),
   );
-  const network = hasKind && shape.length === 0 && wrong.sound("consensus", "topology");
+  // The checks of workloads take time that grows with the nodes and the slots, so those limits come first.
+  const size = wrong.sound("topology") ? checkNodeCount({ layout: plan.topology.layout, ...roles(plan) }) : [];
+  const network = hasKind && shape.length + size.length === 0 && wrong.sound("consensus", "topology");
   const length = network && consensus.length === 0 && wrong.sound("durationMs") ? checkRunLength(context) : [];
-  const hasBlocks = consensus.length === 0 && !length.some(({ path }) => path === "consensus.f");
+  const hasBlocks = consensus.length === 0 && length.every(({ code }) => code === "NR-PLAN-RUN-SHORT");
   return [
     ...known,
     ...shape,
-    ...(wrong.sound("topology") ? checkNodeCount({ layout: plan.topology.layout, ...roles(plan) }) : []),
+    ...size,
     ...(wrong.sound("topology", "nodeKind") ? checkPatches(context) : []),
     ...length,
     ...(wrong.sound("wallets") ? checkFunds(plan.wallets) : []),
@@ -48,7 +50,7 @@ export function checkPlan(context: CheckContext): ValidationError[] {
   ];
 }
 
-/** @param hasBlocks false if the chain wouldn't produce blocks; checks that depend on blocks are then skipped */
+/** @param hasBlocks false if the chain would produce no blocks, or too many; checks that depend on blocks are then skipped */
 function checkWorkloads({ plan, nodeKind, registry, wrong }: CheckContext, hasBlocks: boolean): ValidationError[] {
   const written = { nodes: plan.topology.nodes, services: plan.services, wallets: plan.wallets.count };
   const valid = knownWorkloads(plan, registry).filter(
@@ -176,17 +178,7 @@ function checkNamedWallets({ plan: { wallets, nodeKind: kind }, nodeKind }: Chec
     const hint = "Use embedded or logos nodes, or remove the calls to wallet(...).";
     return [{ code: "NR-PLAN-NODE-KIND", path: `wallets.named.${first.name}`, message, hint }];
   }
-  const values = namedValues(wallets);
-  const validationError = (message: string, hint: string): ValidationError[] => [
-    { code: "NR-PLAN-FUNDS", path: "wallets.named", message, hint },
-  ];
-  if (values.length > MAX_NAMED_NOTES) {
-    const message = `the named wallets have ${metric(values.length)} notes, but the limit is ${metric(MAX_NAMED_NOTES)}`;
-    return validationError(message, "Give them fewer notes, and split those in a step.");
-  }
-  if (Number.isSafeInteger(sum(values))) return [];
-  return validationError(
-    "the named wallets hold 2^53 units or more, so their sums wouldn't be exact",
-    "Use smaller notes.",
-  );
+  if (Number.isSafeInteger(sum(namedValues(wallets)))) return [];
+  const message = "the named wallets hold 2^53 units or more, so their sums wouldn't be exact";
+  return [{ code: "NR-PLAN-FUNDS", path: "wallets.named", message, hint: "Use smaller notes." }];
 }

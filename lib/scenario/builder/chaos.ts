@@ -1,5 +1,6 @@
 import type { Duration } from "../../core/duration.ts";
 import type { Json } from "../../model/plan.ts";
+import { MAX_FAULTS } from "../../plan/bounds.ts";
 import { callSite } from "../../plan/call-site.ts";
 import { type LastingFault, type NodeFault, TIMES } from "../../workloads/faults/fields.ts";
 import type { Field } from "../../workloads/faults/kind.ts";
@@ -270,6 +271,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     const faults = (this.component.options["faults"] ?? []) as Json[];
     const part = this.optionsPart(at).child(`faults.${faults.length}`);
     part.wrote();
+    if (faults.length === MAX_FAULTS) part.refuse(`a run has at most ${MAX_FAULTS} faults`, "Add fewer faults.");
     const fields: Readonly<Record<string, Field>> = { ...TIMES, ...FAULT_KINDS[kind].fields };
     const given = part.options(call, options as Record<string, unknown>, Object.keys(fields));
     const fault: Record<string, Json> = { kind };

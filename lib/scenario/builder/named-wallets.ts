@@ -1,3 +1,4 @@
+import { sumBy } from "../../core/statistics/sum.ts";
 import { MAX_NAMED_NOTES } from "../../plan/bounds.ts";
 import { readName, readWhole } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
@@ -44,13 +45,19 @@ export function addWallet(
   const { notes = [], copies } = part.options(call, options, ["notes", "copies"]);
   const length = part.child("copies").take(readWhole(`${call} copies`, copies ?? 1, 1, MAX_COPIES));
   if (length === undefined) return;
+  const each = Array.isArray(notes) ? notes.length : (notes as { count?: unknown } | null)?.count;
+  const total = sumBy(named, (wallet) => wallet.notes.length) + (typeof each === "number" ? length * each : 0);
+  if (total > MAX_NAMED_NOTES) {
+    const message = `the named wallets have ${total} notes, but the limit is ${MAX_NAMED_NOTES}`;
+    return part.refuse(message, "Give them fewer notes, and split those in a step.", "NR-PLAN-FUNDS");
+  }
   const added =
     copies === undefined ? [{ name }] : Array.from({ length }, (_, i) => ({ name: `${name}-${i}`, copyOf: name }));
-  const taken = new Set(named.flatMap((wallet) => [wallet.name, wallet.copyOf]));
-  const twice = [{ name }, ...added].find((wallet) => taken.has(wallet.name));
+  const names = new Set([name, ...added.map((wallet) => wallet.name)]);
+  const twice = named.find((wallet) => names.has(wallet.name) || names.has(wallet.copyOf ?? ""));
   if (twice) {
     return part.refuse(
-      `two wallets have the name ${twice.name}`,
+      `two wallets have the name ${twice.copyOf && names.has(twice.copyOf) ? twice.copyOf : twice.name}`,
       "Give each wallet its own name.",
       "NR-PLAN-DUPLICATE",
     );
@@ -63,7 +70,7 @@ export function addWallet(
     }
   } else if (typeof notes === "object" && notes !== null) {
     const given = part.options(`${call} notes`, notes as { count: number; value: number }, ["count", "value"]);
-    const count = part.child("count").take(readWhole(`${call} notes count`, given.count, 1, MAX_NAMED_NOTES));
+    const count = part.child("count").take(readWhole(`${call} notes count`, given.count, 1));
     const value = part.child("value").take(readWhole(`${call} notes value`, given.value, 1));
     if (count === undefined || value === undefined) return;
     values.push(...Array.from({ length: count }, () => value));

@@ -3,6 +3,11 @@ import { didYouMean } from "../../plan/nearest.ts";
 import type { Problem } from "../../plan/problem.ts";
 import type { Read } from "../../plan/read.ts";
 import { asText, shown } from "../../plan/shown.ts";
+import { RefusedPlan } from "../../plan/written.ts";
+
+/** Only a loop makes more mistakes than this, and it may have millions of rounds left. */
+const MOST_PROBLEMS = 1_000;
+const LISTED_PROBLEMS = 10;
 
 /** The location of a call, as `file:line`. Undefined if the stack trace doesn't show it. */
 export type Site = string | undefined;
@@ -72,7 +77,12 @@ export class Part {
 
   refuse(message: string, hint: string, code: ErrorCode = "NR-PLAN-VALUE"): undefined {
     this.#log.refused.add(this.#path);
-    this.#log.problems.push({ code, message, hint, ...(this.#at !== undefined && { at: this.#at }) });
+    const { problems } = this.#log;
+    problems.push({ code, message, hint, ...(this.#at !== undefined && { at: this.#at }) });
+    if (problems.length <= MOST_PROBLEMS) return;
+    const stopped = `the scenario has more than ${MOST_PROBLEMS} problems, so the rest of it wasn't read`;
+    const last = { code, message: stopped, hint: "Check the loop that makes these calls." };
+    throw new RefusedPlan("the scenario", [...problems.slice(0, LISTED_PROBLEMS), last]);
   }
 
   /**

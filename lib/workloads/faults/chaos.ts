@@ -19,7 +19,7 @@ import { FAULT_KINDS, kindOf } from "./kinds.ts";
 import { awaitedBy, MOMENT_TEXTS } from "./moments.ts";
 import { type ChaosOptions, ChaosOptionsSchema } from "./options.ts";
 import { ChaosWorkload } from "./run/workload.ts";
-import type { PlannedFault } from "./schedule.ts";
+import { checkFaultCount, type PlannedFault } from "./schedule.ts";
 import { healAllowanceMs } from "./span.ts";
 
 /** The maximum number of faults that `plan` lists. It covers an hour with one fault every 20 s. */
@@ -48,6 +48,8 @@ export const chaos: WorkloadKind<ChaosOptions> = {
     const found = checkChaos(options, plan.topology.nodes, plan.services);
     const ofKind = checkStopsAll(options, plan, nodeKind);
     const usable = usablePart(options, found);
+    const tooMany = checkFaultCount(plan, options).filter(({ path }) => !found.some((one) => one.path === path));
+    if (tooMany.length > 0) return [...found, ...ofKind, ...tooMany];
     // `chaosIn` caches the schedule for each plan object. Pass a copy of the plan when some faults are left out, so
     // that the partial schedule isn't cached for the real plan.
     const planned = usable === options ? chaosIn(plan, options) : chaosIn({ ...plan }, usable);

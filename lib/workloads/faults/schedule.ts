@@ -1,7 +1,11 @@
+import { formatDuration } from "../../core/duration.ts";
 import { type Random, randomStream } from "../../core/random.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { NodePrograms } from "../../model/programs.ts";
 import { stakeOf } from "../../model/stake.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
+import { MAX_FAULTS } from "../../plan/bounds.ts";
 import { chaosTargets } from "./checks/restarts.ts";
 import { type FaultName, kindOf } from "./kinds.ts";
 import { hitsServices } from "./members.ts";
@@ -34,8 +38,8 @@ export interface PlannedFault {
 /** Prefixes the ids of faults and the names of their random streams. */
 const WORKLOAD = "chaos";
 
-/** A repeating fault is scheduled at most this many times, however long the run is. */
-const MAX_OCCURRENCES = 10_000;
+/** Faults that follow each other faster than this all overlap, and the plan compares each of them with all others. */
+const LEAST_INTERVAL_MS = 100;
 
 type Drawn = Omit<PlannedFault, "fault" | "follows"> & {
   readonly sequence?: { readonly id: string; readonly pauseMs: number };
@@ -46,6 +50,8 @@ type Drawn = Omit<PlannedFault, "fault" | "follows"> & {
  * random stream, so adding one doesn't change the others.
  */
 export function faultSchedule(plan: Plan, options: ChaosOptions): readonly PlannedFault[] {
+  // The plan's checks refuse a schedule that would take too long to draw.
+  if (checkFaultCount(plan, options).length > 0) return [];
   const { seed, durationMs } = plan;
   const { nodes, restMs } = plan.topology;
   const joins = joinTimes(plan, options);
@@ -70,6 +76,31 @@ export function faultSchedule(plan: Plan, options: ChaosOptions): readonly Plann
   }
   const rests = (fault: Drawn) => stopsNodes(fault) && !hitsServices(fault, nodes);
   return numbered(drawn.map((fault) => (restMs !== undefined && rests(fault) ? { ...fault, restMs } : fault)));
+}
+
+/** Checks the number and the pace of a run's faults, without drawing them. */
+export function checkFaultCount(plan: Plan, { restart, faults }: ChaosOptions): ValidationError[] {
+  const { durationMs, timeScale, topology } = plan;
+  const code = "NR-PLAN-DELAYS";
+  const repeats = faults.map(({ kind, atMs, everyMs, minDelayMs, maxDelayMs }, i) => {
+    const intervalMs = everyMs ?? ((minDelayMs ?? Infinity) + (maxDelayMs ?? Infinity)) / 2;
+    return { kind, path: `options.faults.${i}`, intervalMs, forMs: Math.max(0, durationMs - (atMs ?? 0)) };
+  });
+  if (restart) {
+    const { minDelayMs, maxDelayMs, targetCooldownMs } = restart;
+    const intervalMs = Math.max((minDelayMs + maxDelayMs) / 2, targetCooldownMs / topology.nodes.length);
+    repeats.push({ kind: "restart", path: "options.restart", intervalMs, forMs: durationMs });
+  }
+  const leastMs = LEAST_INTERVAL_MS * timeScale;
+  const fast = repeats.find(({ intervalMs }) => intervalMs < leastMs);
+  if (fast) {
+    const message = `${fast.kind} repeats every ${formatDuration(fast.intervalMs)}, but it needs at least ${formatDuration(leastMs)}`;
+    return [{ code, path: fast.path, message, hint: 'Write a longer time with its unit, such as "30s".' }];
+  }
+  const count = sumBy(repeats, ({ forMs, intervalMs }) => Math.max(1, Math.round(forMs / intervalMs)));
+  if (count <= MAX_FAULTS) return [];
+  const message = `the run would have about ${count} faults, but at most ${MAX_FAULTS} are allowed`;
+  return [{ code, path: "", message, hint: "Use longer intervals, or a shorter run." }];
 }
 
 /** Returns the program that each node starts with. */
@@ -158,7 +189,7 @@ function namedIn(options: FaultOptions, nodes: readonly PlannedNode[]): readonly
 function times(options: FaultOptions, driveMs: number, random: Random): number[] {
   const { atMs, everyMs, minDelayMs, maxDelayMs } = options;
   // A node that has joined can't join again.
-  const most = kindOf(options).joins ? 1 : MAX_OCCURRENCES;
+  const most = kindOf(options).joins ? 1 : Number.POSITIVE_INFINITY;
   const isRandom = minDelayMs !== null && maxDelayMs !== null;
   const gap = () => (isRandom ? minDelayMs + (maxDelayMs - minDelayMs) * random.float() : (everyMs ?? 0));
   if (!isRandom && everyMs === null) return atMs === null ? (options.when ? [FIRST_WAIT_MS] : []) : [Math.round(atMs)];
@@ -208,7 +239,7 @@ export function restartSchedule(
   for (let at = 0; ; ) {
     at += minDelayMs + (maxDelayMs - minDelayMs) * random.float();
     at = Math.max(at, Math.min(...readyAt.values()));
-    if (at >= driveMs || restarts.length === MAX_OCCURRENCES) return restarts;
+    if (at >= driveMs) return restarts;
     const ready = [...readyAt].filter(([, time]) => time <= at).map(([name]) => name);
     const target = random.pick(ready);
     readyAt.set(target, at + targetCooldownMs);

@@ -1,7 +1,7 @@
 import type { StepTransaction } from "../../../workloads/steps/wallets/transaction.ts";
 import type { Cast } from "../cast.ts";
 import { type Action, type Phrase, planning } from "../phrase.ts";
-import { within, wrongSentence } from "../sentence.ts";
+import { checkCount, within, wrongSentence } from "../sentence.ts";
 import type { Holder, Stage } from "../stage.ts";
 import { PRIVATE_OUTPUTS } from "./payments.ts";
 
@@ -24,10 +24,12 @@ export const CYCLE_PHRASES: readonly Phrase[] = [
   ),
   planning(
     "I perform {int} stress continuous cycles with {int} transactions of {amount} LGO/LOGOS to the next user wallet with {int} epochs headroom",
-    (cast, cycles, count, amount, headroom) =>
-      repeated(cast, cycles, headroom, [
+    (cast, cycles, count, amount, headroom) => {
+      checkCount(count, "payments");
+      return repeated(cast, cycles, headroom, [
         (from, all) => times(count, () => [{ to: all[(all.indexOf(from) + 1) % all.length] as Holder, amount }]),
-      ]),
+      ]);
+    },
   ),
 ];
 
@@ -40,6 +42,8 @@ function roundRobin(
   cast: Cast,
   ...[outputs, value, count, amount, cycles, headroom]: [number, number, number, number, number, number]
 ): Action {
+  checkCount(outputs, "notes");
+  checkCount(count, "payments");
   const most = cast.inLogos ? PRIVATE_OUTPUTS : Math.max(1, outputs);
   return repeated(cast, cycles, headroom, [
     // Each part gets a round of its own, because it may need the change of the part before.

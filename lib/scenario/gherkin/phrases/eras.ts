@@ -5,7 +5,7 @@ import type { StepNode } from "../../../workloads/steps/nodes/step-node.ts";
 import type { Cast } from "../cast.ts";
 import { deploymentOf, forkDigests } from "../deployment.ts";
 import { type Action, onLogos, type Phrase, planning } from "../phrase.ts";
-import { within, wrongSentence } from "../sentence.ts";
+import { checkCount, within, wrongSentence } from "../sentence.ts";
 import type { Stage } from "../stage.ts";
 
 /** The first slots of the last era (the target) and of the era before it (the source). */
@@ -27,6 +27,7 @@ export const ERA_PHRASES: readonly Phrase[] = onLogos(
         const hint = "Name two consecutive eras, and leave an epoch for each earlier era.";
         throw wrongSentence(`era ${to} can't follow era ${from} in epoch ${epoch}`, hint);
       }
+      checkCount(to, "eras", 1_000);
       cast.needs.add("eras").add("local");
       cast.boundary = { from, to: epoch };
       const eras = Array.from({ length: to }, (_, index) => ({ epoch: index < from ? index + 1 : epoch }));

@@ -3,13 +3,11 @@ import type { KnownTransaction } from "../../../workloads/steps/wallets/transact
 import type { Recipient, StepWallet } from "../../../workloads/steps/wallets/wallet.ts";
 import type { Cast } from "../cast.ts";
 import { acting, onLogos, type Phrase, planning, whole } from "../phrase.ts";
-import { within, wrongSentence } from "../sentence.ts";
+import { checkCount, within } from "../sentence.ts";
 import { READY_SECONDS, type Stage } from "../stage.ts";
 
 /** The default funding options, as in the node's own tests: no fee reserve, and no wait for a free note. */
 const AT_ONCE = { reservePercent: 0, ...within(0) };
-/** The limit on payments, so that a mistyped number doesn't exhaust the memory. */
-const MOST_PAYMENTS = 100_000;
 
 export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
   acting(
@@ -77,7 +75,7 @@ export const FUNDING_PHRASES: readonly Phrase[] = onLogos(
 );
 
 function numbered({ aliases }: Cast, prefix: string, count: number): readonly string[] {
-  if (count > MOST_PAYMENTS) throw wrongSentence(`a sentence makes at most ${MOST_PAYMENTS} payments`, "Write fewer.");
+  checkCount(count, "payments");
   const names = Array.from({ length: count }, (_, index) => `${prefix}_${index + 1}`);
   for (const name of names) aliases.add(name);
   return names;

@@ -2,11 +2,12 @@ import { parse } from "yaml";
 import { CodedError } from "../../../core/errors.ts";
 import { DEFAULT_EPOCH, type EpochPhases } from "../../../model/node/chain-definition.ts";
 import type { Json } from "../../../model/plan.ts";
+import { MAX_NODES } from "../../../plan/bounds.ts";
 import { isPlainObject } from "../../../plan/read.ts";
 import type { JsonObject } from "../../../plan/written.ts";
 import { type Cast, known } from "../cast.ts";
 import { checkExact, onLogos, type Phrase, planning, whole } from "../phrase.ts";
-import { wrongSentence } from "../sentence.ts";
+import { checkCount, wrongSentence } from "../sentence.ts";
 
 /** The limits of a node's own wallet, whose notes also count as stake. One such note pays thousands of fees. */
 const MOST_FEE_NOTES = 20;
@@ -145,6 +146,7 @@ function setCapacity(cast: Cast, count: number): void {
     throw wrongSentence(message, "Keep the capacity, or write a second scenario.");
   }
   if (count === 0) throw wrongSentence("a cluster needs at least one node", "Write a capacity from 1.");
+  checkCount(count, "nodes", MAX_NODES);
   cast.capacity = cast.sited(count);
 }
 

@@ -19,6 +19,9 @@ import {
 } from "./capacity.ts";
 import { DataAvailabilityWorkload } from "./workload.ts";
 
+/** Twice the limit of the option `channels`. */
+const MOST_CHANNELS = 200_000;
+
 /** Writes inscriptions and blobs to channels. */
 export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
   kind: "data-availability",
@@ -32,6 +35,10 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
   check(options, plan, nodeKind) {
     // The node kind reports its own error if its nodes store no blobs.
     if (nodeKind.program.storesBlobs === false) return [];
+    if (channelsOpened(options) > MOST_CHANNELS) {
+      const message = `with its headroom, the workload opens ${channelsOpened(options)} channels, but at most ${MOST_CHANNELS} are allowed`;
+      return [{ code: "NR-PLAN-COUNT", path: "options.headroomPercent", message, hint: "Use less headroom." }];
+    }
     return [
       ...checkExecutors(plan.topology.nodes),
       ...checkBlobRate(options, plan, nodeKind),
