@@ -3,6 +3,7 @@ import { DURATION_HINT, type Duration, parseDuration } from "../core/duration.ts
 import { CodedError, errorText } from "../core/errors.ts";
 import { isSecretName } from "../core/secret-variables.ts";
 import type { Task, TaskContext, TaskGiven, TaskInputs, TaskOption } from "../model/task.ts";
+import { checkArguments, idleGenerator } from "./arguments.ts";
 import { callSite, callStack } from "./call-site.ts";
 import { didYouMean } from "./nearest.ts";
 import { readName } from "./read.ts";
@@ -118,6 +119,7 @@ export function task<const Option extends string = never, const Output extends s
   name: string,
   definition: TaskDefinition<Option, Output>,
 ): Task {
+  checkArguments("task", task, arguments);
   const at = callSite(task);
   const call = `task(${shown(name)})`;
   const read = readName(call, name);
@@ -126,6 +128,8 @@ export function task<const Option extends string = never, const Output extends s
     const hint = "A task needs run(ctx), and its description must be a text.";
     throw new CodedError("NR-PLAN-VALUE", `${call}: ${shown(definition)} doesn't define a task`, { hint, at });
   }
+  const generator = idleGenerator("run", definition.run);
+  if (generator) throw new CodedError("NR-PLAN-VALUE", `${call}: ${generator.message}`, { hint: generator.hint, at });
   const unknown = Object.keys(definition).find((key) => !KEYS.includes(key));
   if (unknown !== undefined) {
     const hint = `${didYouMean(unknown, KEYS)}Options: ${KEYS.join(", ")}.`;

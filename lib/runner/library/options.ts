@@ -4,6 +4,7 @@ import { type Duration, durationMs } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { kindOfFile } from "../../host/programs/kind-of-file.ts";
 import type { RunEvent } from "../../model/events/events.ts";
+import { isOptionsObject } from "../../plan/arguments.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { shown } from "../../plan/shown.ts";
@@ -56,7 +57,12 @@ const FORMS: Readonly<Record<keyof LibraryOptions, readonly [form: string, is: (
   strict: ["true or false", (value) => typeof value === "boolean"],
   nodeKind: ["text: the name of a node kind", isText],
   duration: ["a duration, such as 90s", (value) => isText(value) || typeof value === "number"],
-  set: ["an object of paths and values", (value) => typeof value === "object" && value !== null],
+  set: [
+    "an object with a text, a number, true or false for each path",
+    (value) =>
+      isOptionsObject(value) &&
+      Object.values(value).every((one) => one === null || /^(string|number|boolean)$/.test(typeof one)),
+  ],
   signal: ["an AbortSignal", (value) => value instanceof AbortSignal],
   onEvent: ["a function", (value) => typeof value === "function"],
 };
@@ -132,7 +138,7 @@ function checkPlan(written: unknown): void {
 }
 
 function checkOptions(options: unknown): void {
-  if (typeof options !== "object" || options === null) {
+  if (!isOptionsObject(options)) {
     throw new CodedError("NR-LIB-OPTION", `the options are ${shown(options)}, not an object`, {
       hint: "Pass an object, such as { seed: ... }.",
     });

@@ -12,6 +12,7 @@ export class BenchBuilder {
 
   /** @internal */
   constructor(draft: Draft, at: Site) {
+    draft.watch(this);
     this.#draft = draft;
     this.#set({}, at);
   }

@@ -15,7 +15,7 @@ import { isNot, type Read, readDuration, readFlag, readJsonObject, readWhole, re
 import { shown } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
 import type { Draft } from "./draft.ts";
-import type { Part, Site } from "./part.ts";
+import { mergedInto, type Part, type Site } from "./part.ts";
 
 /** Settings of Blend, the network that hides which node proposed a block. */
 export interface BlendOptions {
@@ -159,15 +159,16 @@ export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   if (publicNetwork !== undefined)
     part.set(chain as { publicNetwork?: boolean | string }, "publicNetwork", readNetwork(publicNetwork));
   if (!chain.publicNetwork) delete chain.publicNetwork;
-  if (blend !== undefined) chain.blend = numbers(part, "blend", blend, DEFAULT_BLEND);
-  if (epoch !== undefined) chain.epoch = numbers(part, "epoch", epoch, DEFAULT_EPOCH);
-  if (mining !== undefined) chain.mining = numbers(part, "mining", mining, DEFAULT_MINING);
+  if (blend !== undefined) chain.blend = numbers(part, "blend", blend, chain.blend ?? DEFAULT_BLEND);
+  if (epoch !== undefined) chain.epoch = numbers(part, "epoch", epoch, chain.epoch ?? DEFAULT_EPOCH);
+  if (mining !== undefined) chain.mining = numbers(part, "mining", mining, chain.mining ?? DEFAULT_MINING);
   if (eras !== undefined) readEras(part, chain, eras);
   if (genesisIn !== undefined) part.set(chain, "genesisInMs", readGenesis("genesisIn", genesisIn));
   if (genesisAgo !== undefined) part.set(chain, "genesisAgoMs", readGenesis("genesisAgo", genesisAgo));
-  if (settings !== undefined) chain.settings = readSettings(part.child("settings"), settings);
+  if (settings !== undefined) chain.settings = { ...chain.settings, ...readSettings(part.child("settings"), settings) };
   if (deploymentPatch !== undefined) {
-    part.set(chain, "deploymentPatch", readJsonObject(`${CALL} deploymentPatch`, deploymentPatch));
+    const read = readJsonObject(`${CALL} deploymentPatch`, deploymentPatch);
+    part.set(chain, "deploymentPatch", mergedInto(chain.deploymentPatch, read));
   }
   if (Object.keys(chain).length > 0 || draft.document.chain) draft.document.chain = chain;
 }

@@ -2,7 +2,7 @@ import type { Duration } from "../../core/duration.ts";
 import type { Json } from "../../model/plan.ts";
 import { MAX_FAULTS } from "../../plan/bounds.ts";
 import { callSite } from "../../plan/call-site.ts";
-import { type LastingFault, type NodeFault, TIMES } from "../../workloads/faults/fields.ts";
+import { type LastingFault, type NodeFault, readOneChoice, TIMES } from "../../workloads/faults/fields.ts";
 import type { Field } from "../../workloads/faults/kind.ts";
 import type { Bandwidth } from "../../workloads/faults/kinds/bandwidth.ts";
 import type { ClockOffset } from "../../workloads/faults/kinds/clock-offset.ts";
@@ -274,6 +274,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     if (faults.length === MAX_FAULTS) part.refuse(`a run has at most ${MAX_FAULTS} faults`, "Add fewer faults.");
     const fields: Readonly<Record<string, Field>> = { ...TIMES, ...FAULT_KINDS[kind].fields };
     const given = part.options(call, options as Record<string, unknown>, Object.keys(fields));
+    if (!part.isRefused) part.take(readOneChoice(call, given));
     const fault: Record<string, Json> = { kind };
     for (const [name, { key, read, schema }] of Object.entries(fields)) {
       if (given[name] !== undefined) part.set(fault, key, read(name === call ? call : `${call} ${name}`, given[name]));

@@ -1,5 +1,6 @@
 import { CAPABILITIES } from "../../model/backend/capability.ts";
 import type { Task } from "../../model/task.ts";
+import { ignoredMember, type Members } from "../../plan/arguments.ts";
 import { available } from "../../plan/nearest.ts";
 import { isNot, type Read, readJsonObject, readName, refusal } from "../../plan/read.ts";
 import { asText, shown } from "../../plan/shown.ts";
@@ -7,7 +8,37 @@ import { isTask, withoutSecrets } from "../../plan/task.ts";
 import { CUSTOM_CAPABILITIES, type CustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import type { CustomExpectation, WrittenWorkload } from "../../plan/written.ts";
 import type { Draft } from "./draft.ts";
-import type { Site } from "./part.ts";
+import type { Part, Site } from "./part.ts";
+
+const OF_COMPONENTS: Members = { options: ["object"], unscaled: ["list"], metrics: ["list"] };
+
+/** The members of the objects that each call takes. Some other names come from the Rust framework. */
+const MEMBERS = {
+  withWorkload: {
+    ...OF_COMPONENTS,
+    start: ["function"],
+    probe: ["function"],
+    settle: ["function"],
+    abandon: ["function"],
+    expectations: ["function"],
+    needs: ["list", "capabilities", "requires"],
+  },
+  withExpectation: {
+    ...OF_COMPONENTS,
+    observe: ["function", "startCapture"],
+    collect: ["function"],
+    judge: ["function"],
+    dependsOnPace: ["flag"],
+  },
+  withNodeKind: { check: ["function"], lacks: ["function"], metrics: ["function"] },
+} satisfies Record<string, Members>;
+
+/** Refuses an object with a member that would have no effect. A check could otherwise pass without testing anything. */
+function isAllUsed(part: Part, call: keyof typeof MEMBERS, object: { readonly name: string }): boolean {
+  const ignored = ignoredMember(object, MEMBERS[call]);
+  if (ignored) part.refuse(`${call}(${shown(object.name)}): ${ignored.message}`, ignored.hint);
+  return !ignored;
+}
 
 /** Adds a custom workload with its expectations. */
 export function addWorkload(draft: Draft, workload: WrittenWorkload, at: Site): void {
@@ -15,6 +46,7 @@ export function addWorkload(draft: Draft, workload: WrittenWorkload, at: Site): 
     const message = `withWorkload: ${shown(workload)} is not a workload`;
     return draft.part("workloads", at).refuse(message, "A workload has a name and start(ctx).");
   }
+  if (!isAllUsed(draft.part("workloads", at), "withWorkload", workload)) return;
   const call = `withWorkload(${shown(workload.name)}) needs`;
   const read = readKnown(call, workload.needs ?? [], CAPABILITIES, "capability", "node.stop");
   const needs = draft.part(`workloads.${asText(workload.name)}.needs`, at).take(read);
@@ -38,30 +70,8 @@ export function addExpectation(draft: Draft, expectation: CustomExpectation, at:
     const message = `withExpectation: ${shown(expectation)} is not an expectation`;
     return draft.part("expectations", at).refuse(message, "An expectation has a name and judge(evidence).");
   }
-  const unused = whyUnused(expectation);
-  if (unused) {
-    const message = `withExpectation(${shown(expectation.name)}): ${unused.message}`;
-    return draft.part("expectations", at).refuse(message, unused.hint);
-  }
+  if (!isAllUsed(draft.part("expectations", at), "withExpectation", expectation)) return;
   if (addComponent(draft, "expectations", expectation, at)) draft.customExpectations.set(expectation.name, expectation);
-}
-
-/**
- * Finds a method of a custom check that would never be called, for example because of a typo. The check would then pass
- * without testing anything. No compiler catches this, because scenario files run without a type check.
- */
-function whyUnused(expectation: CustomExpectation): { readonly message: string; readonly hint: string } | undefined {
-  const methodOf = (name: string): unknown => Reflect.get(expectation, name);
-  for (const [name, typo] of [
-    ["observe", "observer"],
-    ["collect", "collector"],
-  ] as const) {
-    if (methodOf(name) === undefined && typeof methodOf(typo) === "function")
-      return { message: `${typo} would never run`, hint: `Rename it to ${name}.` };
-    if (Object.prototype.toString.call(methodOf(name)).endsWith("GeneratorFunction]"))
-      return { message: `${name} is a generator, so its body would never run`, hint: "Remove the *." };
-  }
-  return undefined;
 }
 
 export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void {
@@ -71,6 +81,7 @@ export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void 
     const message = `withNodeKind was given ${shown(kind)} without ${lacking}`;
     return part.refuse(message, 'Pass the result of nodeKind() from "nomos-run".');
   }
+  if (!isAllUsed(part, "withNodeKind", kind)) return;
   const { capabilities } = kind;
   const unknown = Array.isArray(capabilities)
     ? capabilities.find((one) => !CUSTOM_CAPABILITIES.includes(one))

@@ -2,6 +2,8 @@ import type { Json } from "../../model/plan.ts";
 import type { ServiceCode } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
+import { guardArguments } from "../../plan/arguments.ts";
+import { callSite } from "../../plan/call-site.ts";
 import { type Marks, NO_MARKS } from "../../plan/marks.ts";
 import type { Problem } from "../../plan/problem.ts";
 import { asText, shown } from "../../plan/shown.ts";
@@ -34,6 +36,10 @@ interface DraftDocument extends Mutable<WrittenDocument> {
 export interface DraftComponent extends WrittenComponent {
   options: Record<string, Json>;
 }
+
+const DRAFTS = new WeakMap<object, Draft>();
+/** The prototypes that `watch` leaves alone. */
+const GUARDED = new Set<object>([Object.prototype]);
 
 /** The state that all builders of a scenario share. An invalid value is reported and leaves the scenario unchanged. */
 export class Draft {
@@ -71,6 +77,17 @@ export class Draft {
   /** Returns a handle through which the builder call at `at` sets the part at `path`. */
   part(path: string, at: Site): Part {
     return new Part(this.log, path, at);
+  }
+
+  /** Makes a builder's methods record a problem here if they get extra arguments. */
+  watch(builder: object): void {
+    DRAFTS.set(builder, this);
+    for (let type = Object.getPrototypeOf(builder); !GUARDED.has(type); type = Object.getPrototypeOf(type)) {
+      GUARDED.add(type);
+      guardArguments<object>(type, ({ message, hint }, method, self) =>
+        DRAFTS.get(self)?.part("arguments", callSite(method)).refuse(message, hint),
+      );
+    }
   }
 
   /** Returns the plan. It is marked as invalid if a builder call was rejected or `validationErrors` isn't empty. */

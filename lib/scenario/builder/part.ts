@@ -1,9 +1,12 @@
 import type { ErrorCode } from "../../core/error-codes.ts";
+import type { Json } from "../../model/plan.ts";
+import { merge } from "../../nodes/merge.ts";
+import { idleGenerator, isOptionsObject } from "../../plan/arguments.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import type { Problem } from "../../plan/problem.ts";
-import type { Read } from "../../plan/read.ts";
+import { isPlainObject, type Read } from "../../plan/read.ts";
 import { asText, shown } from "../../plan/shown.ts";
-import { RefusedPlan } from "../../plan/written.ts";
+import { type JsonObject, RefusedPlan } from "../../plan/written.ts";
 
 /** Only a loop makes more mistakes than this, and it may have millions of rounds left. */
 const MOST_PROBLEMS = 1_000;
@@ -107,7 +110,7 @@ export class Part {
    */
   options<T extends object>(call: string, options: T, known: readonly (keyof T & string)[]): Partial<T> {
     const list = `Options: ${known.join(", ")}.`;
-    if (typeof options !== "object" || options === null) {
+    if (!isOptionsObject(options)) {
       this.refuse(`${call} needs an options object, not ${shown(options)}`, list);
       return {};
     }
@@ -119,7 +122,7 @@ export class Part {
   }
 
   /**
-   * Passes a builder to the author's closure. Builder calls take effect immediately, so the return value is ignored.
+   * Passes a builder to the author's closure. Builder calls take effect immediately, so the closure needn't return it.
    * Async closures are refused, because calls after the first `await` would be too late.
    */
   configure<Builder>(call: string, builder: Builder, closure: (builder: Builder) => unknown): void {
@@ -127,9 +130,20 @@ export class Part {
       return this.refuse(`${call} needs a function, not ${shown(closure)}`, "Write a function such as (t) => t.");
     }
     this.wrote();
-    if (closure(builder) instanceof Promise) {
+    const generator = idleGenerator(`the function of ${call}`, closure);
+    if (generator) return this.refuse(generator.message, generator.hint);
+    const result = closure(builder);
+    if (result instanceof Promise) {
       const message = `${call} was given an async function, but builder calls must be synchronous`;
       this.refuse(message, "Await the result before you build the scenario.");
+    } else if (isPlainObject(result)) {
+      const message = `the function of ${call} returned an object, which would be ignored`;
+      this.refuse(message, "Call the methods of the builder that the function gets.");
     }
   }
+}
+
+/** Merges a patch into that of an earlier call, whose other fields would otherwise be lost. */
+export function mergedInto(earlier: Json | undefined, read: Read<JsonObject>): Read<JsonObject> {
+  return "refusal" in read ? read : { value: merge(earlier ?? {}, read.value) as JsonObject };
 }

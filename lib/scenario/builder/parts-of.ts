@@ -1,3 +1,4 @@
+import { elementName } from "../../core/canonical-json.ts";
 import { readJsonObject } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import {
@@ -64,11 +65,22 @@ export function takePartsOf(draft: Draft, other: WrittenPlan, options: PartOptio
     draft.document[list].push({ ...component, options: { ...component.options, ...changes } });
   }
   const { setup = [], ...settings } = structuredClone(borrowedSettings(document));
-  Object.assign(draft.document, settings).setup.push(...setup);
+  draft.document.setup.push(...setup);
+  for (const [key, borrowed] of Object.entries(settings)) {
+    Object.assign(draft.document, { [key]: together(Reflect.get(draft.document, key), borrowed) });
+  }
   for (const [name, workload] of customs.workloads) draft.customWorkloads.set(name, workload);
   for (const [name, expectation] of customs.expectations) draft.customExpectations.set(name, expectation);
   for (const [name, task] of customs.tasks) draft.customTasks.set(name, task);
   for (const [name, service] of customs.services ?? []) draft.customServices.set(name, service);
   draft.customNodeKind ??= customs.nodeKind;
   draft.steps ??= customs.steps;
+}
+
+/** Joins a scenario's own setting with a borrowed one. Of two items or fields with one name, the borrowed one counts. */
+function together(own: unknown, borrowed: unknown): unknown {
+  if (own === undefined) return borrowed;
+  if (!Array.isArray(own) || !Array.isArray(borrowed)) return { ...(own as object), ...(borrowed as object) };
+  const nameOf = (item: unknown) => elementName(item) ?? (item as { readonly id?: unknown }).id ?? item;
+  return [...new Map([...own, ...borrowed].map((item) => [nameOf(item), item])).values()];
 }

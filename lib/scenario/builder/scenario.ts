@@ -6,6 +6,7 @@ import { OBSERVABILITY_URLS, type Observability } from "../../model/plan.ts";
 import type { ServiceOptions } from "../../model/service.ts";
 import type { Task } from "../../model/task.ts";
 import type { WorkloadKind } from "../../model/workload.ts";
+import { checkArguments } from "../../plan/arguments.ts";
 import { DEFAULT_FUNDS_PER_WALLET, MAX_WALLETS } from "../../plan/bounds.ts";
 import { callSite, callStack, type Place } from "../../plan/call-site.ts";
 import type { RunCondition, TestNeed } from "../../plan/marks.ts";
@@ -73,11 +74,13 @@ import { addBuiltIn } from "./workload-builder.ts";
  * @example const plan = scenario("smoke").topologyWith((t) => t.validators(2)).build();
  */
 export function scenario(name: string): ScenarioBuilder {
+  checkArguments("scenario", scenario, arguments);
   return new ScenarioBuilder(name, callStack(scenario));
 }
 
 /** The `scenario` that scenario files import. If `build()` refuses one plan, the file's other plans stay usable. */
 export function scenarioOfFile(name: string): ScenarioBuilder {
+  checkArguments("scenario", scenarioOfFile, arguments);
   return new ScenarioBuilder(name, callStack(scenarioOfFile), "kept");
 }
 
@@ -96,6 +99,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   /** @internal */
   constructor(name: string, begun: readonly Place[], refusals: "thrown" | "kept" = "thrown") {
     this.draft = new Draft(name);
+    this.draft.watch(this);
     this.#refusals = refusals;
     this.#begun = begun;
     takeName(this.draft, name, begun[0] && `${begun[0].file}:${begun[0].line}`);

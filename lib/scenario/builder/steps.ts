@@ -1,5 +1,6 @@
 import { STEPS } from "../../model/steps.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
+import { idleGenerator } from "../../plan/arguments.ts";
 import { available } from "../../plan/nearest.ts";
 import { asText, shown } from "../../plan/shown.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../../workloads/faults/kinds.ts";
@@ -17,6 +18,8 @@ export function setSteps(draft: Draft, steps: unknown, at: Site): void {
       "Write .steps(async ({ nodes, expect }) => { ... }).",
     );
   }
+  const generator = idleGenerator("the function of steps", steps);
+  if (generator) return part.refuse(generator.message, generator.hint);
   if (draft.steps) {
     return part.refuse("the scenario already has steps", "Put all steps into one function.", "NR-PLAN-DUPLICATE");
   }

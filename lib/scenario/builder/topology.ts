@@ -9,7 +9,7 @@ import { shown } from "../../plan/shown.ts";
 import type { Layout } from "../../plan/written.ts";
 import type { Draft } from "./draft.ts";
 import { type Limits, takeLimits } from "./limits.ts";
-import type { Site } from "./part.ts";
+import { mergedInto, type Site } from "./part.ts";
 import type { ScenarioBuilder } from "./scenario.ts";
 
 /**
@@ -22,6 +22,7 @@ export class TopologyBuilder {
 
   /** @internal */
   constructor(draft: Draft, scenario: ScenarioBuilder) {
+    draft.watch(this);
     this.#draft = draft;
     this.#scenario = scenario;
   }
@@ -94,7 +95,8 @@ export class TopologyBuilder {
   nodeConfigPatch(index: number, patch: { readonly [key: string]: Json }): this {
     const read = readJsonObject(`nodeConfigPatch(${shown(index)}, ...)`, patch);
     const part = this.#draft.part("topology.configPatch", callSite(this.nodeConfigPatch));
-    part.set(this.#draft.document.topology.configPatches, index, forNode("nodeConfigPatch", index, read));
+    const { configPatches } = this.#draft.document.topology;
+    part.set(configPatches, index, forNode("nodeConfigPatch", index, mergedInto(configPatches[index], read)));
     return this;
   }
 

@@ -19,6 +19,7 @@ export class WorkloadBuilder {
 
   /** @internal */
   constructor(draft: Draft, component: DraftComponent, scenario: ScenarioBuilder) {
+    draft.watch(this);
     this.draft = draft;
     this.component = component;
     this.#scenario = scenario;

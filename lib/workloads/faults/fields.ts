@@ -2,7 +2,7 @@ import * as v from "valibot";
 import type { Duration } from "../../core/duration.ts";
 import { fraction, type Json } from "../../model/plan.ts";
 import { positive } from "../../plan/bounds.ts";
-import { isNot, type Read, readDuration, readFlag } from "../../plan/read.ts";
+import { isNot, type Read, readDuration, readFlag, refusal } from "../../plan/read.ts";
 import type { FaultTimes, Field, Fields } from "./kind.ts";
 import { when } from "./moments.ts";
 import { type FaultTargets, nodeName, PICKS, type Targets, targetsSchema } from "./targets.ts";
@@ -113,4 +113,11 @@ export function isNames(value: unknown): value is string[] {
   return (
     Array.isArray(value) && value.length > 0 && [...value].every((name) => typeof name === "string" && name !== "")
   );
+}
+
+/** Refuses `targets` beside an option that names the nodes itself, because the fault would ignore them. */
+export function readOneChoice<Given extends object>(call: string, given: Given): Read<Given> {
+  const [first, second] = ["targets", "groups", "links"].filter((key) => Reflect.get(given, key) !== undefined);
+  if (second === undefined) return { value: given };
+  return refusal(`${call} has both ${first} and ${second}`, "Keep one of them.", "NR-PLAN-OPTION");
 }

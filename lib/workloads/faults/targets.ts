@@ -3,6 +3,7 @@ import type { Random } from "../../core/random.ts";
 import { fraction } from "../../model/plan.ts";
 import { stakeOf } from "../../model/stake.ts";
 import type { RosterEntry } from "../../model/workload.ts";
+import { checkArguments } from "../../plan/arguments.ts";
 import { metric } from "../../plan/shown.ts";
 
 /** The target selectors that take no node names or numbers. */
@@ -70,6 +71,7 @@ export function all(role?: TargetRole): TargetChoice {
  * @example chaos.kill({ at: "20s", targets: leaders() })
  */
 export function leaders(): TargetChoice {
+  checkArguments("leaders", leaders, arguments);
   return { pick: "leaders", role: null };
 }
 

@@ -1,4 +1,6 @@
+import { extraArgument } from "../../plan/arguments.ts";
 import { available } from "../../plan/nearest.ts";
+import { shown } from "../../plan/shown.ts";
 import { checker } from "./check.ts";
 import { wrongUse } from "./failure.ts";
 import { isStepNode, type NodeWaits, nodeWaits } from "./nodes/node.ts";
@@ -56,6 +58,12 @@ export function createExpect(tools: StepTools): Expect {
       subject.catch(() => undefined); // Avoid an unhandled rejection when the error below ends the steps.
       throw wrongUse("expect was given a promise", "Await it first, or pass a function that returns it.");
     }
+    if (typeof label !== "string") {
+      throw wrongUse(
+        `expect was given ${shown(label)} as its label`,
+        "Put several subjects into a list: expect([a, b]).",
+      );
+    }
     const onCheck = tools.promiseCheck();
     const not = guarded(checksOf(subject, label, false), subject, onCheck);
     return guarded({ ...checksOf(subject, label, true), not }, subject, onCheck);
@@ -82,6 +90,8 @@ function guarded(checks: object, subject: unknown, onCheck: () => void): object 
       if (typeof member !== "function") return member;
       return (...args: unknown[]) => {
         onCheck();
+        const extra = extraArgument(String(name), member as () => unknown, args);
+        if (extra) throw wrongUse(extra.message, extra.hint);
         return Reflect.apply(member, target, args) as unknown;
       };
     },

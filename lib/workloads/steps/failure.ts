@@ -2,6 +2,7 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import type { EventData } from "../../model/events/events.ts";
 import { counted, names } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
+import { guardArguments } from "../../plan/arguments.ts";
 import type { Read } from "../../plan/read.ts";
 import type { StepTitle } from "./tools.ts";
 
@@ -31,6 +32,13 @@ export function argument<T>(read: Read<T>): T {
   if ("refusal" in read) throw wrongUse(read.refusal.message, read.refusal.hint);
   if (read.warning) throw wrongUse(read.warning.message, read.warning.hint);
   return read.value;
+}
+
+/** Makes the methods of an object or a prototype throw NR-STEP-USE if they get extra arguments. */
+export function strictMethods<Methods extends object>(methods: Methods): Methods {
+  return guardArguments(methods, ({ message, hint }) => {
+    throw wrongUse(message, hint);
+  });
 }
 
 /** Turns a JavaScript error into a usage error, because the nodes are not to blame for a typo. */

@@ -9,6 +9,7 @@ import { isExpectationThat, kindName } from "../../model/traits.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { checkCuts, checkSilence } from "../faults/checks/cuts.ts";
 import { checkNames } from "../faults/checks/faults.ts";
+import { readOneChoice } from "../faults/fields.ts";
 import { missingFor, whyNoChange } from "../faults/fit.ts";
 import type { FaultTimes, Field } from "../faults/kind.ts";
 import { FAULT_KINDS, type FaultInputs, type FaultName, faultHas, faultMethod, kindOf } from "../faults/kinds.ts";
@@ -20,7 +21,7 @@ import { newestLeader } from "../faults/run/workload.ts";
 import { occurrence, type PlannedFault } from "../faults/schedule.ts";
 import { checkServiceLinks, checkServiceTargets } from "../faults/services.ts";
 import { checkKeys } from "./check.ts";
-import { argument, StepFailure, wrongUse } from "./failure.ts";
+import { argument, StepFailure, strictMethods, wrongUse } from "./failure.ts";
 import { Launch } from "./nodes/launch.ts";
 import { isStepNode } from "./nodes/node.ts";
 import { settingsWith, startsOf } from "./nodes/start-options.ts";
@@ -83,7 +84,9 @@ export function stepFaults(tools: StepTools, owner?: Owner): StepFaults {
       });
     };
   const kinds = Object.keys(FAULT_KINDS) as FaultName[];
-  return Object.fromEntries(kinds.map((kind) => [faultMethod(kind), method(kind)])) as unknown as StepFaults;
+  return strictMethods(
+    Object.fromEntries(kinds.map((kind) => [faultMethod(kind), method(kind)])),
+  ) as unknown as StepFaults;
 }
 
 function readFault(tools: StepTools, kind: FaultName, written: object): FaultOptions {
@@ -107,6 +110,7 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
     );
   }
   checkKeys(call, written, [...Object.keys(fields), ...(joins ? ["peers"] : [])]);
+  argument(readOneChoice(call, written));
   const entries = Object.entries<Field>(fields).flatMap(([name, { key, read, schema }]) => {
     const given = (written as Readonly<Record<string, unknown>>)[name];
     if (given !== undefined) return [[key, argument(read(`${call} ${name}`, withNames(given)))]];

@@ -7,7 +7,7 @@ import { readDuration } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { SERVICE_VALUES } from "../../plan/topology/service-values.ts";
 import { type Check, checkKeys, type WaitOptions } from "./check.ts";
-import { argument, StepFailure, wrongUse } from "./failure.ts";
+import { argument, StepFailure, strictMethods, wrongUse } from "./failure.ts";
 import { type NodeRoutes, nodeRoutes } from "./nodes/routes.ts";
 import { type StateWaits, stateWaits } from "./nodes/state-waits.ts";
 import type { Sight } from "./sight.ts";
@@ -119,7 +119,7 @@ export function stepService(tools: StepTools, name: string): StepService {
     log: () => [...(cluster.log?.(name) ?? [])],
   };
   STEP_SERVICES.add(made);
-  return made;
+  return strictMethods(made);
 }
 
 function begin(

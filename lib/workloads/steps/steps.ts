@@ -6,7 +6,7 @@ import { readDuration } from "../../plan/read.ts";
 import { type ByHand, byHand } from "./by-hand.ts";
 import { checkKeys } from "./check.ts";
 import { createExpect, type Expect } from "./expect.ts";
-import { argument, wrongUse } from "./failure.ts";
+import { argument, strictMethods, wrongUse } from "./failure.ts";
 import { type StepFaults, stepFaults } from "./faults.ts";
 import { Journal } from "./journal.ts";
 import { stepNode } from "./nodes/node.ts";
@@ -165,7 +165,7 @@ export class StepRunner {
       byHand: byHand(tools, () => ({ ...this.#steps.wallets, ...this.#steps })),
       ctx: journal.branches.lend(Object.create(ctx, { cluster: { value: host.lentCluster } })),
     };
-    TOOLS.set(this.#steps, tools);
+    TOOLS.set(strictMethods(this.#steps), tools);
   }
 
   /** @throws CodedError NR-STEP-FAILED if a step fails; any other if the steps can't be run */

@@ -5,6 +5,7 @@ import { assertPassed, mesh, simulateSteps, wrongUseIn } from "../../support/ste
 
 /** Scenario files also run without a type check. */
 const untyped = (value: unknown) => value as Record<string, { (): Promise<void>; balance(): Promise<number> }>;
+const loose = (call: unknown) => call as (...args: unknown[]) => unknown;
 
 const MISTAKES: Readonly<Record<string, readonly [StepsFunction, RegExp]>> = {
   "a time to stay without a unit": [({ nodes, expect }) => expect(nodes).toBeOnline({ staysFor: 30 }), /"30s"/],
@@ -18,6 +19,9 @@ const MISTAKES: Readonly<Record<string, readonly [StepsFunction, RegExp]>> = {
   "a node that the network lacks": [({ nodes: [, , , d] }) => d.stop(), /The network has 3 nodes/],
   "a misspelt wallet": [async ({ wallets }) => untyped(wallets)["alise"]!.balance(), /wallets are alice/],
   "a misspelt wait": [async ({ nodes, expect }) => untyped(expect(nodes))["toBeOnlin"]?.(), /Did you mean toBeOnline/],
+  "an option of a call that has none": [async ({ nodes: [a] }) => loose(a.stop)({ within: "5s" }), /stop takes no/],
+  "a second node beside the first": [async ({ nodes: [a, b], expect }) => loose(expect)(a, b), /as its label/],
+  "a second value to compare with": [async ({ expect }) => loose(expect(1).toBe)(1, 2), /toBe takes only one/],
   "a wait that is never called": [
     async ({ nodes, expect, sleep }) => {
       await sleep("1s");

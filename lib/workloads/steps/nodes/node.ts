@@ -1,6 +1,6 @@
 import type { SeenBlock } from "../../../model/feed.ts";
 import type { Check } from "../check.ts";
-import { wrongUse } from "../failure.ts";
+import { strictMethods, wrongUse } from "../failure.ts";
 import { type PeerWaits, peerWaits } from "../peer.ts";
 import type { StepTools } from "../tools.ts";
 import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
@@ -64,7 +64,7 @@ export function stepNode(tools: StepTools, name: string): StepNode {
     blendWallet: nodeWallet(tools, name, "blend"),
     chain: () => chainOf(tools, name),
   });
-  const node: StepNode = withFolder(tools, known);
+  const node: StepNode = strictMethods(withFolder(tools, known));
   STEP_NODES.set(node, name);
   return node;
 }

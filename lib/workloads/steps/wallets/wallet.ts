@@ -4,7 +4,7 @@ import { readDuration, readFlag } from "../../../plan/read.ts";
 import { shown } from "../../../plan/shown.ts";
 import { checkKeys } from "../check.ts";
 import { timeForBlocks } from "../deadline.ts";
-import { argument, wrongUse } from "../failure.ts";
+import { argument, strictMethods, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { HEX_32, NEEDS_LOGOS, type NodeRef, oneNode, readFee, runningNames } from "./arguments.ts";
 import { asLast, asList, issueBatch, type StepTransactions } from "./batch.ts";
@@ -322,3 +322,5 @@ function inputsOf({ key }: Account, notes: readonly WalletNote[]): readonly Owne
   }
   throw wrongUse(`spend needs a list of notes, not ${shown(notes)}`, "Pass at least one note of await wallet.notes().");
 }
+
+for (const { prototype } of [Spender, StepWallet]) strictMethods(prototype);
