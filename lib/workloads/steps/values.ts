@@ -89,7 +89,12 @@ export function valueAssertions<T>(
   label: string,
   isWanted: boolean,
 ): ValueAssertions<T> {
-  return checksOf((verb, answer) => {
+  return checksOf((verb, answer, options) => {
+    if (options !== undefined) {
+      const hint =
+        "To wait for a value, give expect a function that returns it. A label goes into expect(value, label).";
+      throw wrongUse(`a plain value is checked at once, so ${valueText(options)} would be ignored`, hint);
+    }
     const expected = `${label} ${isWanted ? "to" : "not to"} ${verb}`;
     tools.instant({ title: `expect ${expected}`, label, nodes: [] }, () => {
       const { holds, seen } = sightOf(value, answer(value));

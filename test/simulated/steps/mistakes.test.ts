@@ -21,7 +21,10 @@ const MISTAKES: Readonly<Record<string, readonly [StepsFunction, RegExp]>> = {
   "a misspelt wait": [async ({ nodes, expect }) => untyped(expect(nodes))["toBeOnlin"]?.(), /Did you mean toBeOnline/],
   "an option of a call that has none": [async ({ nodes: [a] }) => loose(a.stop)({ within: "5s" }), /stop takes no/],
   "a second node beside the first": [async ({ nodes: [a, b], expect }) => loose(expect)(a, b), /as its label/],
-  "a second value to compare with": [async ({ expect }) => loose(expect(1).toBe)(1, 2), /toBe takes only one/],
+  "a time to stay for a plain value": [
+    async ({ expect }) => loose(expect(1).toBe)(1, { staysFor: "5s" }),
+    /checked at once/,
+  ],
   "a wait that is never called": [
     async ({ nodes, expect, sleep }) => {
       await sleep("1s");
