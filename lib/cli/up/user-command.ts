@@ -15,7 +15,8 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { CommandGroups } from "../../host/processes/command-groups.ts";
 import { identify, sweepProcesses } from "../../host/processes/processes.ts";
 import { markVariables } from "../../host/processes/run-marks.ts";
-import { findTool } from "../../host/programs/find-tool.ts";
+import { watched } from "../../host/programs/exit-watcher.ts";
+import { findShell, findTool } from "../../host/programs/find-tool.ts";
 import { proxyExceptions } from "../../host/programs/no-proxy.ts";
 import type { Node } from "../../model/backend/cluster.ts";
 import { names } from "../../model/evidence/text.ts";
@@ -200,17 +201,19 @@ export class UserCommand {
     }
   }
 
-  /** Runs the program without a shell, which would read its start-up files and change variables. */
+  /** Runs the program with its arguments as they are. */
   async #execute(env: NodeJS.ProcessEnv, output: LastOutput, groups: CommandGroups) {
     const { words, context } = this.#request;
     const program = this.#program();
     try {
-      const child = spawn(program, words.slice(1), {
-        cwd: context.folder,
-        env,
-        stdio: [0, ...output.stdio],
-        detached: true,
-      });
+      const child = spawn(
+        ...watched(findShell(env), program, words.slice(1), {
+          cwd: context.folder,
+          env,
+          stdio: [0, ...output.stdio],
+          detached: true,
+        }),
+      );
       groups.add(child);
       await once(child, "close");
       return { exitCode: child.exitCode, signal: child.signalCode };

@@ -10,6 +10,7 @@ import { attempt } from "../files/attempt.ts";
 import { CommandGroups, signalCommand, signalCommands } from "../processes/command-groups.ts";
 import { CommandLog, type OnLine } from "./command-log.ts";
 import { commandWords, quoteWord } from "./command-words.ts";
+import { watched } from "./exit-watcher.ts";
 import { findShell } from "./find-tool.ts";
 import { OutputStore } from "./output-store.ts";
 
@@ -180,11 +181,12 @@ function invocation(command: string, options: SpawnOptions): [program: string, a
     const [program = "", ...args] = commandWords(command);
     return [program, args, rest];
   }
-  if (typeof shell !== "string" || basename(shell) !== "bash") return [command, [], options];
+  if (typeof shell !== "string") return [command, [], options];
+  if (basename(shell) !== "bash") return watched(findShell({}), shell, ["-c", command], rest);
   // Keep bash from reading start-up files, which would override the caller's variables. It reads the file that BASH_ENV
   // names, and also ~/.bashrc if its input is a socket, as Node's pipes are. The programs that the command starts still
   // get BASH_ENV.
   const { BASH_ENV: file, ...env } = rest.env ?? {};
   const restore = file === undefined ? "" : `export BASH_ENV=${quoteWord(file)};`;
-  return [shell, ["--norc", "-c", restore + command], { ...rest, env }];
+  return watched(shell, shell, ["--norc", "-c", restore + command], { ...rest, env });
 }

@@ -100,6 +100,18 @@ test("a task's shell reports a failed command with its last lines of output", as
   assert.equal(commandError(new Error("other"), ""), null);
 });
 
+test("a command fails if a real-time signal kills it", { skip: process.platform !== "linux" }, async () => {
+  const { $ } = openShell({ folder: "/", env: process.env, clock, signal });
+  const quiet = $({ nothrow: true });
+  const ended = await Promise.all([
+    quiet`kill -40 $$`,
+    quiet`sh -c 'kill -40 $$'`,
+    quiet`exec sh -c 'kill -40 0'`,
+    $({ nothrow: true, shell: "/bin/sh", prefix: "" })`kill -40 $$`,
+  ]);
+  for (const { exitCode, stderr } of ended) assert.deepEqual([exitCode, stderr], [168, ""]);
+});
+
 test("an abort kills commands and all their child processes", SLOW, async (t) => {
   const folder = scratch(t);
   const abort = new AbortController();

@@ -77,6 +77,7 @@ Promise.all([[alice, 1], [alice, 2], [numbered, 100], [alice, 200001], [alice, 0
 
 for (const [what, flags, line, exit, why] of [
   ["fails", [], "sleep 600 & exit 7", 7, /it exited with code 7/],
+  ["dies of a real-time signal", [], "kill -40 $$", 168, /exited with code 168/],
   ["hangs and ignores SIGTERM", ["--timeout", "1s"], "trap '' TERM; sleep 600", 124, /it still ran after 1s/],
   [
     "succeeds after a node has died",
