@@ -5,13 +5,15 @@ import { unlessRefused } from "../core/refusals.ts";
 import type { Hide } from "../core/secrets.ts";
 import { writeFileAtomically } from "../host/files/atomic-files.ts";
 import { attempt } from "../host/files/attempt.ts";
+import { withFileLock } from "../host/files/file-lock.ts";
 import { isSummaryPage, removeOwnFile, replaceable } from "../host/files/own-files.ts";
 import { makeFolderSync } from "../host/files/paths.ts";
 import type { CommandResult, Ended } from "../report/command-result.ts";
+import type { Comparison } from "../report/comparison.ts";
 import { summaryHtml } from "../report/suite/summary-page.ts";
 import type { Skipped } from "../scenario/suite/test.ts";
 import type { Baseline } from "./baseline.ts";
-import { earlierComparisons, earlierRepeats, type JobRecord, saveJobRecord } from "./job-record.ts";
+import { earlierComparisons, earlierRepeats, JOB_FILE, type JobRecord, saveJobRecord } from "./job-record.ts";
 import { forgetLastFailed, readLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
 import type { Schedule } from "./schedule.ts";
 import type { ChosenShard } from "./shard.ts";
@@ -33,6 +35,8 @@ interface Circumstances {
   readonly shard: ChosenShard | undefined;
   /** Returns true for a file that this command leaves out. Its runs that haven't passed stay in the record. */
   readonly leavesOut?: ((file: string) => boolean) | undefined;
+  /** When the command began, in ms since 1970. */
+  readonly begunAt: number;
   readonly hide: Hide;
   warn(text: string): void;
 }
@@ -41,32 +45,39 @@ interface Circumstances {
 export function openCallRecord(
   { out, page }: { readonly out: string; readonly page: boolean },
   schedule: Schedule,
-  { hasJobs, baseline, shard, skipped, leavesOut, hide, warn }: Circumstances,
+  { hasJobs, baseline, shard, skipped, leavesOut, hide, warn, begunAt }: Circumstances,
 ): CallRecord {
   const summary = join(out, SUMMARY_FILE);
   const runs: ShardRecord["runs"] = [];
   let comparisons: JobRecord["comparisons"] = baseline ? null : undefined;
-  const earlier = earlierComparisons(out);
+  const earlier = new Map<string, Comparison>();
   const withEarlier = (own: JobRecord["comparisons"]) => {
-    const kept = earlier.filter(({ title }) => !own?.some((one) => one.title === title));
+    // Read them for each write, because a command beside this one may have added some.
+    for (const one of earlierComparisons(out)) earlier.set(one.title, one);
+    const kept = [...earlier.values()].filter(({ title }) => !own?.some((one) => one.title === title));
     return own === null || kept.length === 0 ? own : [...kept, ...(own ?? [])];
   };
-  const repeated = [...earlierRepeats(out)];
+  const ownRepeats: string[] = [];
   const stillOwed = (leavesOut ? (unlessRefused(() => readLastFailed(out)) ?? []) : []).filter(
     ({ origin }) => origin && existsSync(origin.file) && leavesOut?.(origin.file),
   );
-  const write = () => {
+  const writeLocked = () => {
+    const repeated = [...new Set([...earlierRepeats(out), ...ownRepeats])];
     const more = { ...(skipped.length > 0 && { skipped }), ...(repeated.length > 0 && { repeated }) };
+    // A single run needn't be listed as unfinished, because its own folder shows whether it has finished.
+    const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
+    if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons, ...more }, hide);
+    writeLastFailed(out, [...stillOwed, ...schedule.owed(baseline)], hide, begunAt);
+    saveJobRecord(
+      out,
+      shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons: withEarlier(comparisons), ...more },
+      hide,
+      begunAt,
+    );
+  };
+  const write = () => {
     try {
-      // A single run needn't be listed as unfinished, because its own folder shows whether it has finished.
-      const unfinished = shard || schedule.planned > 1 ? schedule.unfinished() : [];
-      if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished, comparisons, ...more }, hide);
-      writeLastFailed(out, [...stillOwed, ...schedule.owed(baseline)], hide);
-      saveJobRecord(
-        out,
-        shard ? { v: 1, unfinished: [] } : { v: 1, unfinished, comparisons: withEarlier(comparisons), ...more },
-        hide,
-      );
+      withFileLock(join(out, JOB_FILE), writeLocked);
       return null;
     } catch (thrown) {
       // Delete the list for `--last-failed` if it can't be updated, because an outdated list would leave out runs.
@@ -88,7 +99,7 @@ export function openCallRecord(
   };
   return {
     save(ended) {
-      if (ended?.marked?.state === "repeated") repeated.push(basename(ended.folder));
+      if (ended?.marked?.state === "repeated") ownRepeats.push(basename(ended.folder));
       else if (ended && shard) {
         const { folder, title, fields, command } = ended;
         runs.push({ run: basename(folder), title, fields: fields.map((field) => [...field]), command });

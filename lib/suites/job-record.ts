@@ -8,12 +8,13 @@ import { valueError } from "../core/refusals.ts";
 import type { Hide } from "../core/secrets.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
-import { type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
+import { isOwnFile, type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
 import { documentIn } from "../host/run-folder/regular-file.ts";
 import type { Unfinished } from "../report/command-result.ts";
 import type { Comparison } from "../report/comparison.ts";
 import { readRunFile } from "../runner/record/run-report.ts";
 import type { Skipped } from "../scenario/suite/test.ts";
+import { besideOthers } from "./shared-entries.ts";
 
 export const JOB_FILE = "last-command.json";
 
@@ -75,12 +76,16 @@ export interface JobRecord {
 }
 
 /** Writes the record of a command without shards, or removes it if it is empty. @throws CodedError NR-HOST-* */
-export function saveJobRecord(out: string, record: JobRecord, hide: Hide): void {
+export function saveJobRecord(out: string, record: JobRecord, hide: Hide, begunAt: number): void {
   const path = join(out, JOB_FILE);
-  const { unfinished, comparisons, skipped, repeated } = record;
-  if (unfinished.length === 0 && comparisons === undefined && !skipped && !repeated)
+  const stored = isOwnFile(path, isRecord) ? documentIn(path, v.record(v.string(), v.unknown())) : null;
+  const { comparisons, repeated, ...own } = hide(record);
+  const unfinished = besideOthers(stored?.["unfinished"], own.unfinished, begunAt);
+  const skipped = besideOthers(stored?.["skipped"], own.skipped ?? [], begunAt);
+  if (unfinished.length + skipped.length === 0 && comparisons === undefined && !repeated)
     return removeOwnFile(path, isRecord);
-  const text = withoutUrlPasswords(JSON.stringify(hide(record), null, 2));
+  const all = { v: 1, unfinished, comparisons, ...(skipped.length > 0 && { skipped }), repeated };
+  const text = withoutUrlPasswords(JSON.stringify(all, null, 2));
   writeFileAtomicallySync(replaceable(path, isRecord), `${text}\n`);
 }
 

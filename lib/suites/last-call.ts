@@ -7,8 +7,10 @@ import type { Hide } from "../core/secrets.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
 import { isSummaryPage, type Proof, removeOwnFile, replaceable } from "../host/files/own-files.ts";
+import { documentIn } from "../host/run-folder/regular-file.ts";
 import type { Fields } from "../report/command-result.ts";
 import type { TestIdentity } from "../scenario/suite/identity.ts";
+import { besideOthers } from "./shared-entries.ts";
 
 const FILE = "last-failed.json";
 export const SUMMARY_FILE = "summary.html";
@@ -63,8 +65,10 @@ export interface Origin extends TestIdentity {
 }
 
 /** Saves the runs that haven't passed, for `--last-failed`. @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
-export function writeLastFailed(out: string, runs: readonly OwedRun[], hide: Hide): void {
-  writeFileAtomicallySync(replaceable(join(out, FILE), isList), `${withoutUrlPasswords(JSON.stringify(hide(runs)))}\n`);
+export function writeLastFailed(out: string, runs: readonly OwedRun[], hide: Hide, begunAt: number): void {
+  const path = replaceable(join(out, FILE), isList);
+  const all = besideOthers(documentIn(path, v.unknown()), hide(runs), begunAt);
+  writeFileAtomicallySync(path, `${withoutUrlPasswords(JSON.stringify(all))}\n`);
 }
 
 /** @throws CodedError NR-CLI-RUN-UNKNOWN */

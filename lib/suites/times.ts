@@ -8,6 +8,7 @@ import { invalidFlag } from "../core/refusals.ts";
 import type { Hide } from "../core/secrets.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../host/files/attempt.ts";
+import { withFileLock } from "../host/files/file-lock.ts";
 import { type Proof, replaceable } from "../host/files/own-files.ts";
 import { readText } from "../host/files/text-file.ts";
 import { documentIn } from "../host/run-folder/regular-file.ts";
@@ -139,10 +140,12 @@ export class TimeRecord {
   save(out: string, warn: (text: string) => void, given: readonly string[] = []): void {
     const path = join(out, FILE);
     if (this.#entries.size === 0 || given.includes(attempt(() => realpathSync(path)) ?? path)) return;
-    const older = entriesIn(out).filter((one) => !this.#entries.has(keyOf(one)));
-    const times = [...older, ...this.#entries.values()].slice(-MOST_ENTRIES);
     try {
-      writeFileAtomicallySync(replaceable(path, isRecord), `${JSON.stringify({ v: 1, times }, null, 2)}\n`);
+      withFileLock(path, () => {
+        const older = entriesIn(out).filter((one) => !this.#entries.has(keyOf(one)));
+        const times = [...older, ...this.#entries.values()].slice(-MOST_ENTRIES);
+        writeFileAtomicallySync(replaceable(path, isRecord), `${JSON.stringify({ v: 1, times }, null, 2)}\n`);
+      });
     } catch (thrown) {
       warn(printable(`the times of these runs aren't recorded: ${errorText(thrown)}`));
     }

@@ -104,6 +104,8 @@ export async function runAll(
         hide: hideOwnSecrets,
         warn: notes.warn,
         hasJobs: jobs > 1,
+        // With --watch, a round's process starts while the round before it still runs.
+        begunAt: context.round ? wallNow() : performance.timeOrigin,
         skipped: batch.skipped ?? [],
         baseline: batch.baseline,
         shard: batch.shard,

@@ -8,13 +8,14 @@ import type { Hide } from "../../core/secrets.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
+import { withFileLock } from "../../host/files/file-lock.ts";
 import { isTaken } from "../../host/files/own-files.ts";
 import { OWNER_ONLY } from "../../host/files/paths.ts";
 import { type Entry, EntrySchema, type Row } from "./entries.ts";
 
 export const TABLE_FILE = "runs.ndjson";
 
-/** The first line of the file. Two searches that begin together may both write it. */
+/** The first line of the file. Searches of earlier versions may have written it twice. */
 const HEADING = '{"nomos-run":"runs 1"}';
 const ENTRY_START = '{"type":';
 /** A file that grows beyond this size is compacted: entries that nothing reads are dropped. */
@@ -92,16 +93,19 @@ export class TableFile {
     if (this.#waiting && !entries.some(isOfLaterUse)) return void this.#waiting.push(...entries);
     const lines = this.#linesOf([...(this.#waiting ?? []), ...entries]);
     this.#waiting = null;
-    // Another search may have added to the file since this one read it.
-    if (this.#mustRewrite)
-      writeFileAtomicallySync(this.#path, `${HEADING}\n${this.#linesOf(this.#entriesIn(this.#read()))}`);
-    this.#mustRewrite = false;
     try {
       mkdirSync(dirname(this.#path), { recursive: true, mode: OWNER_ONLY });
-      const isEmpty = !attempt(() => statSync(this.#path))?.size;
-      appendFileSync(this.#path, isEmpty ? `${HEADING}\n${lines}` : lines);
+      // Without the lock, a rewrite would drop what another search appends meanwhile.
+      withFileLock(this.#path, () => {
+        // Another search may have added to the file since this one read it.
+        if (this.#mustRewrite)
+          writeFileAtomicallySync(this.#path, `${HEADING}\n${this.#linesOf(this.#entriesIn(this.#read()))}`);
+        this.#mustRewrite = false;
+        const isEmpty = !attempt(() => statSync(this.#path))?.size;
+        appendFileSync(this.#path, isEmpty ? `${HEADING}\n${lines}` : lines);
+      });
     } catch (thrown) {
-      throw writeError(this.#path, thrown, "findings");
+      throw thrown instanceof CodedError ? thrown : writeError(this.#path, thrown, "findings");
     }
   }
 
