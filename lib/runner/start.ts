@@ -30,6 +30,7 @@ import { type KeptSources, writeSources } from "../scenario/loader/kept-sources.
 import type { TaskPlace } from "../tasks/prepare.ts";
 import { executeRun } from "./execute.ts";
 import { prepareEarly } from "./node-program.ts";
+import { FullDisk } from "./record/full-disk.ts";
 import type { RunReport } from "./record/run-report.ts";
 import type { Unfinished } from "./record/unfinished.ts";
 import type { RunOptions } from "./run.ts";
@@ -154,7 +155,9 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const folder = await createRunFolder({ root: options.out, nextId });
   const { path } = folder;
   const runId = simulated ?? folder.runId;
-  await folder.writeJson(
+  const fullDisk = new FullDisk(simulated !== null);
+  const writeJson = (name: string, value: unknown) => folder.writeJson(name, value).catch(fullDisk.survive);
+  await writeJson(
     "plan.lock.json",
     lockPlan(recordedPlan, {
       build: BUILD,
@@ -166,12 +169,14 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
       madeAt: new Date(wallNow()).toISOString(),
     }),
   );
-  if (sources) await writeSources(path, sources);
-  const events = await openLineWriter(join(path, "events.ndjson"), {
+  if (sources) await writeSources(path, sources).catch(fullDisk.survive);
+  const writer = await openLineWriter(join(path, "events.ndjson"), {
     atOnce: simulated !== null || plan.clock === "fast",
     buffered: options.isUnwatched,
-  });
-  const freeReserve = deployer.simulate ? () => undefined : reserveSpace(path);
+  }).catch(fullDisk.survive);
+  const events = fullDisk.lines(writer);
+  // A search reads the report of a simulated trial from memory.
+  const freeReserve = simulated && options.isUnwatched ? () => undefined : reserveSpace(path);
   const recorded: RunEvent[] = [];
   const counts = new RunCounts(plan, path, options.wantsCounts ?? (() => false));
   const ending = executeRun({
@@ -183,7 +188,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     prepared,
     deployer,
     build: BUILD,
-    folder: { path, events, freeReserve, writeJson: (name, value) => folder.writeJson(name, hide(value)) },
+    folder: { path, events, freeReserve, writeJson: (name, value) => writeJson(name, hide(value)) },
     clock: startRunClock(systemClock),
     wallAtStart: wallNow(),
     startGuardian: async () => {
@@ -227,6 +232,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     }),
   });
   const report = ending.then(async (ended) => {
+    if (fullDisk.warning) await parts.warn?.(fullDisk.warning);
     await counts.collect(parts);
     if (!ended.kept) for (const warning of hideSecretsIn(path, hidden)) await parts.warn?.(warning);
     if (!ended.kept && !simulated) freeSpareBlocks(path);

@@ -1,5 +1,6 @@
-import { appendFileSync, mkdirSync } from "node:fs";
+import { appendFileSync, mkdirSync, truncateSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../host/files/attempt.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 
@@ -13,6 +14,7 @@ interface NodeLog {
   readonly path: string;
   buffered: string;
   left: number;
+  writtenBytes: number;
 }
 
 /**
@@ -24,12 +26,14 @@ export class NodeLogs {
   readonly #onFailure: (error: Error) => void;
   #failed = false;
 
-  /** @param onFailure called once if a log can't be written; after that, nothing more is written */
+  /** @param onFailure called once if a log can't be written; after that, the checks read the rest from memory */
   constructor(folder: string, names: readonly string[], onFailure: (error: Error) => void) {
     this.#onFailure = onFailure;
     const logs = join(folder, "logs");
     const left = Math.max(MIN_PER_NODE, Math.floor(MAX_TOTAL / Math.max(1, names.length)));
-    this.#logs = new Map(names.map((name) => [name, { path: join(logs, `${name}.log`), buffered: "", left }]));
+    this.#logs = new Map(
+      names.map((name) => [name, { path: join(logs, `${name}.log`), buffered: "", left, writtenBytes: 0 }]),
+    );
     this.#try(logs, () => mkdirSync(logs, { recursive: true }));
   }
 
@@ -43,11 +47,12 @@ export class NodeLogs {
   }
 
   /** Returns the lines of a node's log so far. */
-  lines(name: string): Iterable<string> {
+  *lines(name: string): Iterable<string> {
     const log = this.#logs.get(name);
-    if (!log) return [];
+    if (!log) return;
     this.#write(log);
-    return logLines(log.path);
+    yield* logLines(log.path);
+    if (this.#failed) yield* log.buffered.split("\n").slice(0, -1);
   }
 
   flush(): void {
@@ -56,12 +61,15 @@ export class NodeLogs {
 
   #write(log: NodeLog): void {
     const { path, buffered } = log;
+    if (buffered === "" || this.#failed) return;
+    this.#try(path, () => appendFileSync(path, buffered));
+    // Undo a write that was cut short, because its lines stay in the buffer.
+    if (this.#failed) return void attempt(() => truncateSync(path, log.writtenBytes));
+    log.writtenBytes += Buffer.byteLength(buffered);
     log.buffered = "";
-    if (buffered !== "") this.#try(path, () => appendFileSync(path, buffered));
   }
 
   #try(path: string, write: () => void): void {
-    if (this.#failed) return;
     try {
       write();
     } catch (error) {
