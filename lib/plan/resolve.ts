@@ -12,6 +12,7 @@ import { withChainDefaults } from "./chain-defaults.ts";
 import { checkAll, type Findings } from "./checks/all.ts";
 import type { CapabilityRow } from "./checks/capabilities.ts";
 import type { CheckContext } from "./checks/context.ts";
+import { checkNodeCount } from "./checks/network.ts";
 import { plannedSetup } from "./checks/setup.ts";
 import { type Choice, choose, type ResolvedConsensus, resolveConsensus } from "./choose.ts";
 import { withClock } from "./clock.ts";
@@ -125,6 +126,13 @@ function examine(
     problems.push(...validationErrors.map((validationError) => sources.locate(validationError)));
     for (const { path } of validationErrors) wrong.add(path);
   };
+
+  // Drafting a plan takes time for each node. Only `--set` can still turn a mesh that is too large into another layout.
+  const oversized = checkNodeCount(document.topology).filter(({ code }) => code === "NR-PLAN-TOO-MANY-NODES");
+  if (oversized.length > 0 && !resized.sets.some(({ path }) => path.endsWith("topology.layout"))) {
+    find(oversized);
+    return { problems };
+  }
 
   const environment = settings.environment ?? NO_ENVIRONMENT;
   const { inputs, snapshot, validationErrors } = withSnapshot({

@@ -96,7 +96,8 @@ export class TopologyBuilder {
     const read = readJsonObject(`nodeConfigPatch(${shown(index)}, ...)`, patch);
     const part = this.#draft.part("topology.configPatch", callSite(this.nodeConfigPatch));
     const { configPatches } = this.#draft.document.topology;
-    part.set(configPatches, index, forNode("nodeConfigPatch", index, mergedInto(configPatches[index], read)));
+    const earlier = typeof index === "number" ? configPatches[index] : undefined;
+    part.set(configPatches, index, forNode("nodeConfigPatch", index, mergedInto(earlier, read)));
     return this;
   }
 

@@ -107,7 +107,7 @@ test("a command fails if a real-time signal kills it", { skip: process.platform 
     quiet`kill -40 $$`,
     quiet`sh -c 'kill -40 $$'`,
     quiet`exec sh -c 'kill -40 0'`,
-    $({ nothrow: true, shell: "/bin/sh", prefix: "" })`kill -40 $$`,
+    openShell({ folder: "/", env: {}, clock, signal }).$({ nothrow: true })`kill -40 $$`,
   ]);
   for (const { exitCode, stderr } of ended) assert.deepEqual([exitCode, stderr], [168, ""]);
 });

@@ -3,7 +3,7 @@ import type { KnownTransaction } from "../../../workloads/steps/wallets/transact
 import type { Recipient, StepWallet } from "../../../workloads/steps/wallets/wallet.ts";
 import type { Cast } from "../cast.ts";
 import { acting, onLogos, type Phrase, planning, whole } from "../phrase.ts";
-import { checkCount, within } from "../sentence.ts";
+import { checkCount, within, wrongSentence } from "../sentence.ts";
 import { READY_SECONDS, type Stage } from "../stage.ts";
 
 /** The default funding options, as in the node's own tests: no fee reserve, and no wait for a free note. */

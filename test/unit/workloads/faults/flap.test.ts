@@ -17,8 +17,9 @@ function refusals(options: Partial<Flap>): string[] {
     .enableNodeControl()
     .withRunDuration("300s");
   try {
-    const flap = { at: "20s", for: "60s", cut: "2s", period: "10s", targets: ["validator-0", "validator-1"] } as const;
-    resolve(written.chaosWith((c) => c.flap({ ...flap, ...options })).build(), { drawnSeed: "7" }, registry);
+    const flap = { at: "20s", for: "60s", cut: "2s", period: "10s" } as const;
+    const whom = options.links ? {} : { targets: ["validator-0", "validator-1"] };
+    resolve(written.chaosWith((c) => c.flap({ ...flap, ...whom, ...options })).build(), { drawnSeed: "7" }, registry);
     return [];
   } catch (thrown) {
     assert.ok(thrown instanceof RefusedPlan, String(thrown));
