@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { CodedError, must, systemCode } from "../core/errors.ts";
+import { jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { watchErrors } from "../host/runtime/caught-errors.ts";
 import { permissionError } from "../host/runtime/permission.ts";
@@ -16,6 +17,7 @@ import { type CliContext, processContext } from "./context.ts";
 import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
 import { heedNohup } from "./interrupts.ts";
 import { logToErrors } from "./output.ts";
+import { keepSecrets } from "./own-secrets.ts";
 import { loadingContext, withProject } from "./project/find.ts";
 import { readArguments, soundArguments } from "./read-arguments.ts";
 import { VERSION_LINE } from "./version.ts";
@@ -148,7 +150,20 @@ async function configure(command: Command, args: Arguments, context: CliContext)
   // Imported on demand, so that other commands start quickly.
   if (configured.args.has("node-env"))
     (await import("./planning/node-env-flag.ts")).adoptNodeSecrets(configured.args, context);
+  keepFlagSecrets(configured.args);
   return configured;
+}
+
+/** Hides the secrets in the values of flags such as `--set path=value`, also in the refusal of such a value. */
+function keepFlagSecrets(args: Arguments): void {
+  const settings = ["set", "matrix", "node-env"].flatMap((flag) =>
+    args.values(flag).map((written) => {
+      const [, name = "", value = written] = /([^.=]*)=(.*)/s.exec(written) ?? [];
+      const values = flag === "matrix" ? value.split(",") : [value];
+      return { [name]: values.map((one) => (/^["[{]/.test(one) ? (jsonOrNull(one) ?? one) : one)) };
+    }),
+  );
+  if (settings.length > 0) keepSecrets((known) => known.withData(settings));
 }
 
 /** Parses the arguments. If some are invalid, passes the valid ones and the project's defaults to `onRefused`. */

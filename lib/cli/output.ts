@@ -2,7 +2,7 @@ import { fstatSync, writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { systemCode } from "../core/errors.ts";
 import { isDumb, type PanelWriter, type Screen, wantsColor } from "../report/screen.ts";
-import { forOutput } from "./own-secrets.ts";
+import { forOutput, hideOwnSecrets } from "./own-secrets.ts";
 
 /** Width to assume if neither the terminal nor the variable `COLUMNS` gives one. */
 const DEFAULT_COLUMNS = 120;
@@ -36,6 +36,7 @@ export function outputOf(name: StreamName): Output {
   const isTerminal = () => (terminal ??= isDevice(descriptor) && isatty(descriptor) && !isDumb(process.env));
   onceOpened(name, (opened) => {
     stream = opened;
+    filterPrints(opened);
     // Cache the answer now: once a terminal has closed, `isatty` returns false.
     isTerminal();
     // The run continues if its output breaks, because the run folder records everything.
@@ -89,11 +90,27 @@ function isDevice(descriptor: number): boolean {
 /** The real `write` of standard output, while the user's code gets that of standard error in its place. */
 let undiverted: NodeJS.WriteStream["write"] | undefined;
 let isDiverting = false;
+let isWritingOwn = false;
 
 /** Writes to a stream itself, also while the prints of the user's code are diverted from it. */
 export function writeOwn(name: StreamName, text: string | Uint8Array, done?: () => void): boolean {
   const stream = process[name];
-  return Reflect.apply((name === "stdout" && undiverted) || stream.write, stream, [text, done]);
+  isWritingOwn = true;
+  try {
+    return Reflect.apply((name === "stdout" && undiverted) || stream.write, stream, [text, done]);
+  } finally {
+    isWritingOwn = false;
+  }
+}
+
+/** Hides the secrets in what the user's code prints. */
+function filterPrints(stream: NodeJS.WriteStream): void {
+  const write = Reflect.get(stream, "write");
+  stream.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
+    const text = isWritingOwn ? "" : chunk instanceof Uint8Array ? new TextDecoder().decode(chunk) : chunk;
+    const shown = text && hideOwnSecrets(text);
+    return Reflect.apply(write, stream, [shown === text ? chunk : shown, ...rest]);
+  };
 }
 
 /** Sends what the user's code prints to standard error, while a program reads standard output. */

@@ -1,27 +1,41 @@
-import { withoutUrlPasswords } from "../core/redaction.ts";
+/** The secrets that this process has met. Each stays hidden, also when its variable is gone or has another value. */
+import type { Variables } from "../core/secret-variables.ts";
 import { type Hide, Secrets } from "../core/secrets.ts";
 
-let secrets: Secrets | undefined;
-/**
- * Secrets that scenario files set earlier. They must stay hidden although their variables are no longer in the
- * environment.
- */
-export const keptSecrets: Record<string, string> = {};
+/** Matches the start of JSON or XML. */
+const DOCUMENT = /^(\{["\n]|\[["\n{]|<\?xml)/;
 
-/** Returns the secrets in this process's environment. */
-export function ownSecrets(): Secrets {
-  secrets ??= new Secrets({ ...process.env, ...keptSecrets });
-  return secrets;
+let secrets = new Secrets({});
+let code: ReadonlyMap<string, { readonly text: string }> = new Map();
+/** What `secrets` was made from. The user's code may change the environment at any time, from `.env` for example. */
+let seen = { env: "", files: 0 };
+
+/** Returns the secrets of this process. @param env the environment of a command that has its own */
+export function ownSecrets(env: Variables = process.env): Secrets {
+  const now = { env: JSON.stringify(process.env), files: code.size };
+  const isSameEnv = now.env === seen.env;
+  if (!isSameEnv) secrets = new Secrets({ ...process.env }, Object.entries(secrets.variables));
+  if (!isSameEnv || now.files !== seen.files) {
+    const files = [...code].slice(isSameEnv ? seen.files : 0).filter(([url]) => !url.includes("/node_modules/"));
+    secrets = secrets.withCode(files.map(([, { text }]) => text));
+  }
+  seen = now;
+  return env === process.env ? secrets : new Secrets(env, Object.entries(secrets.variables));
 }
 
-/** Reads the environment again when it is next needed: a scenario file may have added to it, from `.env` for example. */
-export function forgetOwnSecrets(): void {
-  secrets = undefined;
+/** Looks for secrets in the user's files from now on, each as soon as it is in this map by its URL. */
+export function followCode(files: typeof code): void {
+  code = files;
 }
 
-/** Returns a text as it may be printed: without this process's secrets, and without passwords in URLs. */
+/** Hides further secrets for the rest of this process. */
+export function keepSecrets(add: (known: Secrets) => Secrets = (known) => known): void {
+  secrets = add(ownSecrets());
+}
+
+/** Returns a text as it may be printed. The values in a document were hidden before it was written. */
 export function forOutput(text: string): string {
-  return withoutUrlPasswords(ownSecrets().hide(text));
+  return DOCUMENT.test(text) ? ownSecrets().hideInDocument(text) : ownSecrets().hide(text);
 }
 
 export const hideOwnSecrets: Hide = (value) => ownSecrets().hide(value);

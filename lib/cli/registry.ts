@@ -17,6 +17,7 @@ import type { Parts } from "../runner/start.ts";
 import { BUILT_IN_WORKLOADS } from "../scenario/builder/workloads.ts";
 import { BUILT_IN_TASKS } from "../tasks/built-in.ts";
 import { copyTools } from "./node-doctor/copy-tools.ts";
+import { ownSecrets } from "./own-secrets.ts";
 import { taskVariables } from "./setup/task-variables.ts";
 
 /**
@@ -42,6 +43,7 @@ export function builtIn(nodeBinary?: string, env: Variables = process.env): Part
   const parts: Parts = {
     deployers,
     env,
+    secrets: () => ownSecrets(env),
     warn: async (text) => (await import("./notes.ts")).notes.warn(text),
     async writePage(record) {
       try {

@@ -57,7 +57,7 @@ export function textRedactor(secrets: readonly (string | Uint8Array)[]): <T>(val
 /** Secrets shorter than this match only as whole words, because they often occur inside other words by chance. */
 const SHORT = 4;
 /** The encodings that contain only a piece of a secret. A piece shorter than `MIN_PIECE` isn't redacted. */
-const PIECE = /^(bare|line\d+|base64_\d)$/;
+export const PIECE = /^(bare|line\d+|base64_\d)$/;
 const MIN_PIECE = 8;
 
 function redactedForms(secret: string | Uint8Array): readonly Form[] {
@@ -75,17 +75,27 @@ function withoutPasswords<T>(value: T): T {
 /** Applies `change` to every string in a value. Returns the same object if nothing changes, which is the usual case. */
 export function inTexts<T>(value: T, change: (text: string) => string): T {
   if (typeof value === "string") return change(value) as T;
-  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return value;
+  if (typeof value !== "object" || value === null) return value;
+  return inParts(value, (part) => inTexts(part, change), change);
+}
+
+/** Changes the items of a list, or the values and keys of an object. Returns the same object if nothing changes. */
+export function inParts<T extends object>(
+  value: T,
+  change: (part: unknown, key?: string) => unknown,
+  changeKey: (key: string) => string,
+): T {
+  if (ArrayBuffer.isView(value)) return value;
   if (Array.isArray(value)) {
-    const parts = value.map((part) => inTexts(part, change));
+    const parts = value.map((part) => change(part));
     return parts.every((part, i) => Object.is(part, value[i])) ? value : (parts as T);
   }
   const entries = Object.entries(value);
   let isChanged = false;
   for (const entry of entries) {
     const [key, part] = entry;
-    entry[0] = change(key);
-    entry[1] = inTexts(part, change);
+    entry[0] = changeKey(key);
+    entry[1] = change(part, key);
     isChanged ||= entry[0] !== key || !Object.is(entry[1], part);
   }
   return isChanged ? (Object.fromEntries(entries) as T) : value;

@@ -26,6 +26,8 @@ export function formsOf(secret: string | Uint8Array): ReadonlyMap<string, string
     ["query", whole.replace(/[^!-~]|["#<>']/gu, percentEncoded)],
     ["path", whole.replace(/[^!-~]|["#<>?^`{}]/gu, percentEncoded)],
     ["shell", secret.replaceAll("'", "'\\''")],
+    ["yaml", secret.replaceAll("'", "''")],
+    ["compose", inJson(secret).replaceAll("$", "$$$$")],
     ["xml", secret.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;")],
     ...byteForms(Buffer.from(whole)),
     ["bare", secret.replace(/^(0x|Bearer |Basic )/, "")],
@@ -113,9 +115,13 @@ export class SecretMatcher<F extends Form> {
   }
 }
 
+/** Returns the source of a regular expression that matches exactly this text. */
+export function literalPattern(text: string): string {
+  return text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+}
+
 function headPattern(form: string): string {
-  const exact = form.slice(0, HEAD).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-  return exact.replace(/ (?=\S)/g, "\\s+");
+  return literalPattern(form.slice(0, HEAD)).replace(/ (?=\S)/g, "\\s+");
 }
 
 /**

@@ -1,7 +1,16 @@
 import { CodedError } from "./errors.ts";
-import { inTexts } from "./redaction.ts";
+import { DISTINCT_LENGTH, ordinaryHider } from "./ordinary-secrets.ts";
+import { inParts, inTexts, PIECE, withoutUrlPasswords } from "./redaction.ts";
 import { type Form, formsOf, SecretMatcher } from "./secret-matcher.ts";
-import { isOrdinary, maySuggestSecret, secretVariables } from "./secret-variables.ts";
+import {
+  isCommonplace,
+  isOrdinary,
+  maySuggestSecret,
+  secretParts,
+  secretVariables,
+  type Variables,
+} from "./secret-variables.ts";
+import { type NamedSecret, STRING, secretsInCode, secretsOfSetting, settingsIn } from "./written-secrets.ts";
 
 /** `[secret:NAME]`, with the encoding if there is one, and with a length if the text was cut: `[secret:NAME:url:20]`. */
 export const PLACEHOLDER = /\[secret:(\w+)(?::([a-z]\w*))?(?::(\d+))?\]/g;
@@ -16,39 +25,106 @@ interface LabelledForm extends Form {
 }
 
 /**
- * The secrets of an environment. Each is replaced by a placeholder that names its variable, so that a recorded plan can
- * be completed again wherever the variable is set.
+ * The secrets of an environment and of its scenarios, and the filter for everything that is stored or printed. Each
+ * secret is replaced by a placeholder that names its variable, so that a recorded plan can be completed again wherever
+ * the variable is set.
  */
 export class Secrets {
   /** The variables that count as secrets, with their values. */
   readonly variables: Readonly<Record<string, string>>;
+  /** The texts that are distinct enough to be masked in any file. */
   readonly forms: readonly LabelledForm[];
-  readonly #env: Readonly<Record<string, string | undefined>>;
+  readonly #env: Variables;
   readonly #matcher: SecretMatcher<LabelledForm>;
+  readonly #hideOrdinary: <T>(value: T) => T;
 
-  constructor(env: Readonly<Record<string, string | undefined>>) {
+  /** @param more further secrets, whatever their names. A name that another value has gets a number: `KEY_2`. */
+  constructor(env: Variables, more: Iterable<NamedSecret> = []) {
     this.#env = env;
-    this.variables = secretVariables(env);
-    // Sorted, so that a value in two variables always gets the same placeholder.
-    const names = Object.keys(this.variables).sort();
-    this.forms = names.flatMap((name) =>
-      [...formsOf(env[name] ?? "")]
-        .filter(([, text]) => !isOrdinary(text))
-        .map(([encoding, text]) => ({
-          text,
-          label: encoding === "" ? name : `${name}:${encoding}`,
-          notBeside: SHORT_HEX.test(text) ? /[\da-f]/ : undefined,
-        })),
+    const variables = { ...secretVariables(env) };
+    for (const [name, value] of more) {
+      if (env[name] !== value && Object.values(variables).includes(value)) continue;
+      let free = name;
+      for (let n = 2; (variables[free] || env[free] || value) !== value; n++) free = `${name}_${n}`;
+      variables[free] = value;
+    }
+    this.variables = variables;
+    // Sorted, so that a value in two variables always gets the same placeholder. A whole value comes before a part.
+    const forms = Object.keys(variables)
+      .sort()
+      .flatMap((name) => labelledForms(name, variables[name] ?? ""))
+      .sort((a, b) => Number(a.label.includes(":")) - Number(b.label.includes(":")));
+    const { ordinary = [], distinct = [] } = Object.groupBy(forms, ({ text }) =>
+      isOrdinary(text) ? "ordinary" : "distinct",
     );
-    this.#matcher = new SecretMatcher(this.forms, PLACEHOLDER);
+    const words = ordinary.filter(({ text }) => text.length >= DISTINCT_LENGTH && !isCommonplace(text));
+    this.forms = [...distinct, ...words];
+    this.#matcher = new SecretMatcher(distinct, PLACEHOLDER);
+    this.#hideOrdinary = ordinaryHider(ordinary, PLACEHOLDER);
   }
 
   get isEmpty(): boolean {
-    return this.forms.length === 0;
+    return Object.keys(this.variables).length === 0;
   }
 
-  /** Replaces the secrets in all strings of a value. Returns the same value if it has none. */
-  readonly hide = <T>(value: T): T => (this.isEmpty ? value : inTexts(value, (text) => this.#hidden(text)));
+  /** Adds the variables that this code names and that may be secrets, and the secrets that it spells out. */
+  withCode(texts: readonly string[]): Secrets {
+    const names = wordsOf(texts);
+    const taken = secretVariables(this.#env, (name) => names.has(name));
+    return this.with([...Object.entries(taken), ...texts.flatMap(secretsInCode)]);
+  }
+
+  /** Adds the variables whose values this data holds and that may be secrets, and the secrets that it spells out. */
+  withData(data: unknown): Secrets {
+    const settings = settingsIn(data);
+    // A seed is public, and a stored run can't be judged without it.
+    const holds = (value: string) => settings.some(([key, text]) => key !== "seed" && text.includes(value));
+    const known = this.with(Object.entries(secretVariables(this.#env, (_, value) => holds(value))));
+    return known.with(settings.flatMap(([key, text]) => secretsOfSetting(key, known.#hideDistinct(text))));
+  }
+
+  /** Returns the secret variables of the environment that this code names. */
+  namedIn(texts: readonly string[]): string[] {
+    const names = wordsOf(texts);
+    return Object.keys(this.variables)
+      .filter((name) => names.has(name) && this.#env[name] === this.variables[name])
+      .sort();
+  }
+
+  /** Adds secrets. Returns the same object if it has them all. */
+  with(more: readonly NamedSecret[]): Secrets {
+    const known = new Set(Object.values(this.variables));
+    if (more.every(([, value]) => known.has(value))) return this;
+    return new Secrets(this.#env, [...Object.entries(this.variables), ...more]);
+  }
+
+  /** Replaces the secrets in a text or a JSON value, and the passwords of URLs. Returns the same value if it has none. */
+  readonly hide = <T>(value: T): T => this.#hideOrdinary(inTexts(value, (text) => this.hideInDocument(text)));
+
+  /** Like `hide`, for a text that a program will parse. Ordinary secrets stay, because they may be part of its syntax. */
+  hideInDocument(text: string): string {
+    return withoutUrlPasswords(this.#hideDistinct(text));
+  }
+
+  /** Like `hide`, for a user's file and the secrets that it spells out. A URL's login stays if it is only a template. */
+  hideInFile(name: string, text: string): string {
+    const known = this.withData({ [name]: text.trim() });
+    return known.#hideOrdinary(known.#hideDistinct(text));
+  }
+
+  /** Like `hideInFile`, for code. An ordinary secret counts only in strings, and only if this code calls it a secret. */
+  hideInCode(code: string): string {
+    const written = new Secrets({}, secretsInCode(code));
+    const distinct = this.withCode([code]).#hideDistinct(code);
+    return written.isEmpty ? distinct : distinct.replace(STRING, (string) => written.#hideOrdinary(string));
+  }
+
+  #hideDistinct(text: string): string {
+    return this.#matcher.replace(
+      text,
+      ({ form, cutAfter }) => `[secret:${form.label}${cutAfter ? `:${cutAfter}` : ""}]`,
+    );
+  }
 
   /**
    * Replaces the placeholders in all strings of a value by their secrets.
@@ -56,27 +132,74 @@ export class Secrets {
    * @throws CodedError NR-PLAN-ENVIRONMENT if a variable is not set
    */
   reveal<T>(value: T, subject: string): T {
-    // A run folder is untrusted input, so its placeholders may read only variables whose names suggest a secret.
-    const valueOf = (name: string) => (maySuggestSecret(name) && this.#env[name]) || "";
-    const missing = hiddenVariables(value).filter((name) => valueOf(name) === "");
-    if (missing.length > 0) {
-      const needs =
-        missing.length === 1 ? `variable ${missing[0]}, which is` : `variables ${missing.join(", ")}, which are`;
-      throw new CodedError("NR-PLAN-ENVIRONMENT", `${subject} needs the ${needs} not set`, {
-        hint: `Secrets are never recorded. Set ${missing.join(" and ")} as in the original run.`,
-      });
-    }
+    const names = hiddenVariables(value);
+    if (names.length === 0) return value;
+    this.require(names, subject);
     const secretOf = (_: string, name: string, encoding = "", length?: string) =>
-      (formsOf(valueOf(name)).get(encoding) ?? "").slice(0, length === undefined ? undefined : Number(length));
-    return inTexts(value, (text) => text.replace(PLACEHOLDER, secretOf));
+      (encodingsOf(this.#valueOf(name)).get(encoding) ?? "").slice(
+        0,
+        length === undefined ? undefined : Number(length),
+      );
+    const inText = (text: string) => text.replace(PLACEHOLDER, secretOf);
+    const visit = (part: unknown): unknown => {
+      if (typeof part !== "string") return typeof part === "object" && part ? inParts(part, visit, inText) : part;
+      const [, number] = /^\[secret:(\w+):number\]$/.exec(part) ?? [];
+      return number === undefined ? inText(part) : Number(this.#valueOf(number));
+    };
+    return visit(value) as T;
   }
 
-  #hidden(text: string): string {
-    return this.#matcher.replace(
-      text,
-      ({ form, cutAfter }) => `[secret:${form.label}${cutAfter ? `:${cutAfter}` : ""}]`,
-    );
+  /** @throws CodedError NR-PLAN-ENVIRONMENT if one of these secrets is not set */
+  require(names: readonly string[], subject: string): void {
+    const missing = names.filter((name) => this.#valueOf(name) === "");
+    if (missing.length === 0) return;
+    const needs =
+      missing.length === 1 ? `variable ${missing[0]}, which is` : `variables ${missing.join(", ")}, which are`;
+    throw new CodedError("NR-PLAN-ENVIRONMENT", `${subject} needs the ${needs} not set`, {
+      hint: `Secrets are never recorded. Set ${missing.join(" and ")} as in the original run.`,
+    });
   }
+
+  /** A run folder is untrusted input, so its placeholders may read only variables that would be hidden again. */
+  #valueOf(name: string): string {
+    const value = this.#env[name];
+    if (value && maySuggestSecret(name)) return value;
+    return this.variables[name] ?? secretVariables({ [name]: value }, () => true)[name] ?? "";
+  }
+}
+
+function wordsOf(texts: readonly string[]): ReadonlySet<string> {
+  return new Set(texts.flatMap((text) => text.match(/\w+/g) ?? []));
+}
+
+/** Returns the ways to write a variable's value and each secret within it, by the name of their encoding. */
+function encodingsOf(value: string): ReadonlyMap<string, string> {
+  const parts = secretParts(value).flatMap((part, i) =>
+    usefulForms(part).map(([encoding, text]) => [`part${i + 1}${encoding && `_${encoding}`}`, text] as const),
+  );
+  return new Map([...formsOf(value), ...parts]);
+}
+
+/** Leaves out the forms that occur by chance: short pieces, and what an ordinary secret turns into as numbers. */
+function usefulForms(secret: string): readonly (readonly [encoding: string, text: string])[] {
+  if (isCommonplace(secret)) return [["", secret]];
+  return [...formsOf(secret)].filter(([encoding, text]) =>
+    /^(numbers|hex)/.test(encoding)
+      ? secret.length >= DISTINCT_LENGTH && !/^\d{1,11}$/.test(secret)
+      : !PIECE.test(encoding) || !isOrdinary(text) || text === secret.trim(),
+  );
+}
+
+function labelledForms(name: string, value: string): readonly LabelledForm[] {
+  const useful = new Set(usefulForms(value).map(([encoding]) => encoding));
+  const encodings = [...encodingsOf(value)].filter(([one]) => useful.has(one) || one.startsWith("part"));
+  return encodings
+    .filter(([, text], i) => encodings.findIndex(([, first]) => first === text) === i)
+    .map(([encoding, text]) => ({
+      text,
+      label: encoding === "" ? name : `${name}:${encoding}`,
+      notBeside: SHORT_HEX.test(text) ? /[\da-f]/ : undefined,
+    }));
 }
 
 /** Returns the variables that the placeholders in a value name. */

@@ -14,22 +14,29 @@ import type { Registry } from "../model/registry.ts";
 import { runsIn } from "../model/traits.ts";
 import { COMPOSE_FILE } from "./compose/compose-file.ts";
 import { composeFiles } from "./compose/export.ts";
-import { chartFiles, manifestFiles } from "./kubernetes/export.ts";
+import { chartFiles, type Exported, manifestFiles, secretCommand } from "./kubernetes/export.ts";
 import { writeNodeFiles } from "./managed/node-files.ts";
 import { withVariables } from "./node-variables.ts";
 
-/** The formats of an exported network, each with its backend and the command that starts it. */
+/** The formats of an exported network, each with its backend, the command that starts it, and how to supply secrets. */
 export const FORMATS = {
-  helm: { deployer: "k8s", files: chartFiles, command: (folder: string) => `helm install NAME ${folder} --wait` },
+  helm: {
+    deployer: "k8s",
+    files: chartFiles,
+    command: (folder: string) => `helm install NAME ${folder} --wait`,
+    supply: secretCommand,
+  },
   k8s: {
     deployer: "k8s",
     files: manifestFiles,
     command: (folder: string) => `kubectl apply --server-side -f ${folder}`,
+    supply: secretCommand,
   },
   compose: {
     deployer: "compose",
     files: composeFiles,
     command: (folder: string) => `docker compose -f ${folder}/${COMPOSE_FILE} up`,
+    supply: (secrets: readonly string[]) => `set ${secrets.join(" and ")}`,
   },
 } as const;
 
@@ -37,6 +44,7 @@ interface Destination {
   readonly format: keyof typeof FORMATS;
   readonly folder: string;
   readonly env: Readonly<Record<string, string | undefined>>;
+  readonly secrets: Exported["secrets"];
 }
 
 /**
@@ -46,7 +54,7 @@ interface Destination {
 export async function writeNetwork(
   plan: Plan,
   registry: Registry,
-  { format, folder, env }: Destination,
+  { format, folder, env, secrets }: Destination,
 ): Promise<PreparedNodes> {
   const { deployer, files } = FORMATS[format];
   if (plan.services) throw optionError("a network with services can't be exported", "Use nomos-run up.");
@@ -70,6 +78,7 @@ export async function writeNetwork(
     genesis: genesisOf(nodeKind, plan),
     clock: systemClock,
     env,
+    secrets,
   });
   const { secret = [], open = [] } = Object.groupBy(contents, ({ path }) =>
     prepared.found?.proofs && basename(path) === ROOT_ARCHIVE ? "secret" : "open",

@@ -16,6 +16,8 @@ export const lockEnvironment = v.object({
   sources: v.optional(v.string()),
   /** Digests of the files in `sources/`. `prune` uses them to detect added and edited files. */
   sourceDigests: v.optional(v.array(v.string())),
+  /** The secret variables that the scenario's code reads, by name. A replay needs them again. */
+  variables: v.optional(v.array(v.string())),
   /** The command line that repeats the run, in the folder where it was started. */
   command: v.optional(v.string()),
   /** When the run folder was made, in ISO 8601. This is the real time in a simulation too. */

@@ -1,7 +1,8 @@
 import * as v from "valibot";
 import { DURATION_HINT, type Duration, parseDuration } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
-import { isSecretName } from "../core/secret-variables.ts";
+import { isSecretName, type Variables } from "../core/secret-variables.ts";
+import type { NamedSecret } from "../core/written-secrets.ts";
 import type { Task, TaskContext, TaskGiven, TaskInputs, TaskOption } from "../model/task.ts";
 import { callSite, callStack } from "./call-site.ts";
 import { didYouMean } from "./nearest.ts";
@@ -177,6 +178,18 @@ const SECRET_PLACEHOLDER = /^\[secret( \d+)?\]$/;
 export function isSecret(name: string, { secret, variable = "" }: TaskOption): boolean {
   if (secret !== undefined) return secret;
   return [name, variable].some(isSecretName);
+}
+
+/** Returns the values that the secret options of these tasks can have, so that all other outputs hide them too. */
+export function taskSecrets(tasks: Iterable<Task>, env: Variables): readonly NamedSecret[] {
+  return [...tasks].flatMap(({ options, handed }) =>
+    Object.entries(options).flatMap(([name, option]) => {
+      if (!isSecret(name, option)) return [];
+      const given = [...handed].flatMap(([key, value]) => (key.startsWith(`${name} `) ? [value] : []));
+      const values = [option.variable && env[option.variable], option.default, ...given];
+      return values.flatMap((value) => (value ? [[option.variable ?? "TASK_SECRET", value] as const] : []));
+    }),
+  );
 }
 
 /** Returns a task's options for the plan. Secret values go only to the task; the plan gets placeholders. */

@@ -81,6 +81,8 @@ export interface RunOptions
   readonly secrets?: readonly Uint8Array[] | undefined;
   /** Hides the environment's secrets in a value before it is written. */
   readonly hide?: <T>(value: T) => T;
+  /** Adds the secrets in data that the plan doesn't hold, such as a service's variables, to those that `hide` knows. */
+  readonly keepSecretsOf?: (given: unknown) => Promise<void>;
   /** Runs the tasks that the plan needs; absent when it needs none. `events` is null in a simulation. */
   readonly setup?: (events: EventSink | null, signal: AbortSignal) => Promise<void>;
   /** Returns the folder and the variables with which the programs of services are found. */

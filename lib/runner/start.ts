@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import { must } from "../core/errors.ts";
-import { Secrets } from "../core/secrets.ts";
+import type { Secrets } from "../core/secrets.ts";
 import { RunCounts, type WantsCounts } from "../host/line-counts/run-counts.ts";
 import { watchMachine } from "../host/machine/machine-watch.ts";
 import { memoryLimit } from "../host/machine/memory-limit.ts";
@@ -25,6 +25,7 @@ import type { Registry } from "../model/registry.ts";
 import { lockPlan, withoutSecretsIn } from "../plan/lock.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { withinMemory } from "../plan/runner-memory.ts";
+import { taskSecrets } from "../plan/task.ts";
 import { withCustomNodeKind } from "../plan/topology/custom-node-kind.ts";
 import { type KeptSources, writeSources } from "../scenario/loader/kept-sources.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
@@ -40,8 +41,10 @@ import { prometheusFetch } from "./telemetry/prometheus-login.ts";
 export interface Parts {
   readonly registry: Registry;
   readonly deployers: ReadonlyMap<string, Deployer>;
-  /** The environment variables, which may contain secrets or set the runner's memory limit. */
+  /** The environment variables, which may set the runner's memory limit. */
   readonly env: TaskPlace["env"];
+  /** Returns the secrets of the environment, and of the scenario files that were loaded. */
+  secrets(): Secrets;
   /** Returns the working directory and the environment for tasks and for the shell commands of custom code. */
   place(): TaskPlace;
   /** Shows a warning that comes too late for the event stream. Never rejects. */
@@ -138,10 +141,17 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     : withinMemory(options.resolved, parts.registry, () => memoryLimit(parts.env));
   const { plan, customs } = resolved;
   const inFiles = await parts.registry.nodeKinds.get(plan.nodeKind)?.secretsOf?.(plan);
-  const hidden = new Secrets({ ...plan.nodeEnv, ...parts.env, ...inFiles });
-  const { hide } = hidden;
+  const { setup, ...data } = plan;
+  const ofUser = [...Object.entries(inFiles ?? {}), ...taskSecrets(customs.tasks.values(), parts.env)];
+  let hidden = parts.secrets().with(ofUser).withData(data);
+  const hide: Secrets["hide"] = (value) => hidden.hide(value);
+  let guardian: Awaited<ReturnType<typeof startGuardianIn>> | undefined;
+  // Secrets can't be redacted from the nodes' files while the nodes run, so ask the guardian process to do that if they
+  // outlive this process. A failed request means that the guardian has died, which is reported elsewhere.
+  const hideAtEnd = async ({ isEmpty, variables }: Secrets) => {
+    if (!isEmpty) await guardian?.atEnd(["hide-secrets", path, ...Object.keys(variables)], variables).catch(() => null);
+  };
   const { plan: recordedPlan, digest } = withoutSecretsIn(resolved, hidden);
-  const { setup } = plan;
   const registry = withCustomNodeKind(parts.registry, customs);
   const deployer = must(parts.deployers.get(plan.deployer), `backend ${plan.deployer}`);
   deployer.checkSettings?.();
@@ -160,7 +170,8 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
       build: BUILD,
       scenarioDigest,
       scenario,
-      command,
+      command: hide(command),
+      variables: sources?.variables,
       sources: sources?.scenario,
       sourceDigests: sources && [...sources.files].map(([name, text]) => writtenDigest(name, text)),
       madeAt: new Date(wallNow()).toISOString(),
@@ -187,11 +198,9 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     clock: startRunClock(systemClock),
     wallAtStart: wallNow(),
     startGuardian: async () => {
-      const guardian = await startGuardianIn(path, runId, options.isHeld);
+      guardian = await startGuardianIn(path, runId, options.isHeld);
       if (options.isControlled) await guardian.atEnd(["forget-control", path], {}).catch(() => undefined);
-      // Secrets can't be redacted from the nodes' files while the nodes run, so ask the guardian process to do that if
-      // they outlive this process. A failed request means that the guardian has died, which is reported elsewhere.
-      if (!hidden.isEmpty) await guardian.atEnd(["hide-secrets", path], hidden.variables).catch(() => undefined);
+      await hideAtEnd(hidden);
       return guardian;
     },
     listeners: [options.onStart({ runId, folder: path, program, hide }), (event) => void recorded.push(event)],
@@ -207,6 +216,11 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     counts,
     secrets,
     hide,
+    async keepSecretsOf(given) {
+      const before = hidden;
+      hidden = hidden.withData(given);
+      if (hidden !== before) await hideAtEnd(hidden);
+    },
     place: () => parts.place(),
     shell: (signal, hosts) => {
       const { folder: cwd, env } = parts.place();

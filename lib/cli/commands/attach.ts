@@ -21,6 +21,7 @@ import { checkSameNetwork, readUpRun, type UpRun } from "../../suites/recorded/u
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
 import type { CliContext } from "../context.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import { checkNoFinality, suggestNoFinality, withoutFinality } from "../planning/no-finality.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
@@ -136,7 +137,7 @@ export const attachCommand: CommandDetail = {
       scenario,
       secrets,
       again,
-      sources: sourcesOf(loaded, context.env, secrets),
+      sources: sourcesOf(loaded, ownSecrets(context.env), secrets),
     };
     return runAll([run], how, { ...parts, registry, deployers }, context);
   },

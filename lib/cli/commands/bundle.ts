@@ -1,11 +1,18 @@
-import { existsSync } from "node:fs";
-import { basename, dirname, relative, resolve } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { invalidFlag, valueError } from "../../core/refusals.ts";
+import type { Secrets } from "../../core/secrets.ts";
+import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { isTaken } from "../../host/files/own-files.ts";
 import { makeFolder, spelledPath } from "../../host/files/paths.ts";
+import { filesIn } from "../../host/run-folder/written-files.ts";
 import { packScenario } from "../../scenario/loader/bundle.ts";
+import { isScript } from "../../scenario/loader/formats.ts";
+import { isInPackage } from "../../scenario/loader/imports.ts";
 import type { CommandDetail } from "../command.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { loadPlan } from "../planning/load-plans.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 
@@ -49,7 +56,26 @@ export const bundleCommand: CommandDetail = {
       throw valueError(`${relative(folder, out)} already exists`, "Delete it, or choose a different name with --to.");
     }
     await orWriteError(makeFolder(dirname(out)), out, "file");
-    const packed = await packScenario({ path, files, pointers, assets, out, cacheFolder: cacheFolder(env) });
+    const check = (staging: string) => refuseSecrets(staging, ownSecrets(env));
+    const packed = await packScenario({ path, files, pointers, assets, out, check, cacheFolder: cacheFolder(env) });
     output.write(`wrote ${relative(folder, out)}:\n${packed.map((each) => `  ${each}\n`).join("")}`);
   },
 };
+
+/**
+ * Refuses files that hold a secret. To remove the secret instead would pack another scenario than the user's.
+ * @throws CodedError NR-CLI-VALUE
+ */
+function refuseSecrets(folder: string, secrets: Secrets): void {
+  const places = filesIn(folder).flatMap((place) => {
+    if (isInPackage(join(folder, place))) return [];
+    const bytes = readFileSync(join(folder, place));
+    const text = (place.endsWith("gz") ? (attempt(() => gunzipSync(bytes)) ?? bytes) : bytes).toString();
+    const hidden = isScript(place) ? secrets.hideInCode(text) : secrets.hideInFile(basename(place), text);
+    const kept = hidden.split("\n");
+    return hidden === text ? [] : [`${place}:${1 + text.split("\n").findIndex((line, i) => line !== kept[i])}`];
+  });
+  if (places.length === 0) return;
+  const hint = "Read each secret from an environment variable, and leave files with secrets out of --asset.";
+  throw valueError(`a bundle is for others to read, but there is a secret in ${places.join(", ")}`, hint);
+}

@@ -1,4 +1,3 @@
-import { Secrets } from "../../core/secrets.ts";
 import { memoryLimit } from "../../host/machine/memory-limit.ts";
 import { planDocument } from "../../plan/describe/document.ts";
 import { describePlan } from "../../plan/describe/text.ts";
@@ -8,6 +7,7 @@ import { withinMemory } from "../../plan/runner-memory.ts";
 import { withNamedProgram } from "../../plan/topology/check-program.ts";
 import { printableJson, printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { warnOfIdleVariables } from "../planning/idle-variables.ts";
 import { loadPlanFor } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
@@ -37,7 +37,7 @@ export const planCommand: CommandDetail = {
     await warnOfIdleVariables(context.env, [planned.plan]);
     const kind = registry.nodeKinds.get(planned.plan.nodeKind);
     const { found, ...resolved } = kind ? await withNamedProgram(planned, kind) : { ...planned, found: undefined };
-    const shown = withoutSecretsIn(resolved, new Secrets(context.env));
+    const shown = withoutSecretsIn(resolved, ownSecrets(context.env));
     const columns = context.output.isTerminal ? context.output.columns() : undefined;
     const text = args.has("json")
       ? printableJson(planDocument(shown, registry, found), 2)

@@ -1,4 +1,4 @@
-import { hiddenVariables, Secrets } from "../../core/secrets.ts";
+import { hiddenVariables } from "../../core/secrets.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
 import type { RunEvent } from "../../model/events/events.ts";
@@ -23,6 +23,7 @@ import { countsAs, markedEnd } from "../../scenario/suite/outcome.ts";
 import { readRecordedRun } from "../../suites/recorded/recorded-run.ts";
 import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { KNOWN_FAULT_OPTIONS, readSet } from "../planning/plan-flags.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
@@ -65,7 +66,7 @@ export const recheckCommand: CommandDetail = {
     const otherCode = own?.isChanged
       ? { file: own.scenario, expectations: [...customs.expectations.keys()] }
       : undefined;
-    const secrets = new Secrets(context.env);
+    const secrets = ownSecrets(context.env);
     const evidence = needsSecrets(plan, events)
       ? secrets.reveal({ plan, events }, "judging this run")
       : { plan, events };

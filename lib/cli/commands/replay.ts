@@ -14,6 +14,7 @@ import { recordedMarks } from "../../scenario/suite/outcome.ts";
 import { readPlannedRun } from "../../suites/recorded/recorded-run.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { NODE_ENV_OPTION, nodeEnvOf } from "../planning/node-env-flag.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { revealedPlan } from "../recorded/revealed-plan.ts";
@@ -46,12 +47,14 @@ export const replayCommand: CommandDetail = {
     const { environment } = lock;
     const parts = builtIn(args.value("node-bin"));
     const { registry, deployers } = parts;
-    const stored = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
-    const plan = withProofsOfRun(stored, report?.nodeProgram);
     const subject = customComponents(lock.plan);
     const own = subject
       ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, context)
       : null;
+    // The scenario file comes first, because it may set variables, or spell out a secret of the plan.
+    const stored = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
+    if (own) ownSecrets(context.env).require(environment.variables ?? [], "the run's scenario file");
+    const plan = withProofsOfRun(stored, report?.nodeProgram);
     const customs: Customs = own?.customs ?? { workloads: new Map(), expectations: new Map(), tasks: new Map() };
     const nodeKind = withCustomNodeKind(registry, customs).nodeKinds.get(plan.nodeKind);
     if (!nodeKind || !deployers.has(plan.deployer)) {

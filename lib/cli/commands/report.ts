@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, relative, resolve, sep } from "node:path";
 import { valueError } from "../../core/refusals.ts";
-import { Secrets } from "../../core/secrets.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { makeFolder } from "../../host/files/paths.ts";
@@ -17,6 +16,7 @@ import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { findRunFolder, OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
 
@@ -55,11 +55,12 @@ async function searchPageAt(to: string | undefined, page: string, { folder }: Cl
 
 async function writeReport(to: string | undefined, args: Arguments, context: CliContext): Promise<string> {
   keepYoungGenerationSmall();
-  const { hide } = new Secrets(context.env);
   const records: RunRecord[] = [];
   for (const run of args.positionals) {
     const folder = await findRunFolder(run, args, context);
     const { lock, report, events } = readRunSoFar(folder);
+    // The logs of a run that goes on, or that was kept, still have its secrets.
+    const { hide } = ownSecrets(context.env).withCode(lock.environment.variables ?? []);
     records.push({ folder, plan: lock.plan, command: lock.environment.command, events, report, hide });
   }
   if (to !== undefined) await orWriteError(makeFolder(dirname(resolve(context.folder, to))), to, "file");

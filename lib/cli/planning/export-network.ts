@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { resolve as resolvePath } from "node:path";
 import { optionError, valueError } from "../../core/refusals.ts";
-import { hiddenVariables, Secrets } from "../../core/secrets.ts";
+import { hiddenVariables } from "../../core/secrets.ts";
 import { FORMATS, writeNetwork } from "../../deployers/export.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { readEnvironment } from "../../plan/environment.ts";
@@ -14,6 +14,7 @@ import { readPlannedRun } from "../../suites/recorded/recorded-run.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CliContext } from "../context.ts";
 import { notes } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { revealedPlan } from "../recorded/revealed-plan.ts";
 import { findRunFolder, namesScenario } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
@@ -23,7 +24,7 @@ import { nodeBinaryOf } from "./program-flags.ts";
 
 /** Writes the network of a scenario or a recorded run as files for another tool. */
 export async function exportNetwork(format: keyof typeof FORMATS, args: Arguments, context: CliContext): Promise<void> {
-  const { deployer, command } = FORMATS[format];
+  const { deployer, command, supply } = FORMATS[format];
   const { env } = context;
   const folder = resolvePath(context.folder, args.value(format) ?? "");
   if (existsSync(folder) && (!statSync(folder).isDirectory() || readdirSync(folder).length > 0)) {
@@ -33,14 +34,24 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
     );
   }
   const { plan, registry } = await plannedNetwork(deployer, args, context);
-  const { found, warnings = [] } = await writeNetwork(plan, registry, { format, folder, env });
+  const { hide } = ownSecrets(env);
+  const { topology, programs, chain, kubernetes } = plan;
+  const inFiles = hiddenVariables(hide({ topology, programs, chain, kubernetes }));
+  if (inFiles.length > 0) {
+    throw optionError(
+      `the exported files would hold the secrets of ${inFiles.join(", ")}`,
+      "Give the nodes their secrets with nodeEnv, or use nomos-run up.",
+    );
+  }
+  // The exported nodes take each of these variables from the place where they are started.
+  const shown = hide({ nodeEnv: plan.nodeEnv ?? {} }).nodeEnv;
+  const secrets = Object.keys(shown).filter((name) => shown[name] !== plan.nodeEnv?.[name]);
+  const nodeEnv = Object.fromEntries(Object.entries(shown).filter(([name]) => !secrets.includes(name)));
+  const { found, warnings = [] } = await writeNetwork({ ...plan, nodeEnv }, registry, { format, folder, env, secrets });
   for (const { path, message } of warnings) if (path === "proofs") notes.warn(printable(message));
   if (found?.proofs)
     notes.warn("the exported nodes have dev proofs, which anyone can forge: keep them out of real networks");
-  // The nodes can't start without the secrets of their patches and variables, so these files must have them.
-  const secrets = hiddenVariables(new Secrets(env).hide([plan.topology, plan.nodeEnv]));
-  if (secrets.length > 0)
-    notes.warn(`the exported files have the secrets of ${secrets.join(", ")}: don't publish them`);
+  if (secrets.length > 0) notes.info(`the files hold no secrets; before the start, ${supply(secrets)}`);
   const done = `exported ${plan.name} with seed ${plan.seed}; start it with: ${command(quoteWord(folder))}`;
   context.output.write(`${printable(done)}\n`);
 }

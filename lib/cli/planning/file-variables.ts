@@ -13,7 +13,7 @@ import { listenToModules } from "../../scenario/loader/progress.ts";
 import { PROJECT_FILE } from "../../scenario/loader/project/config.ts";
 import type { FileVariables } from "../../suites/prepared-run.ts";
 import type { CliContext } from "../context.ts";
-import { keepSecrets } from "./kept-secrets.ts";
+import { keepSecrets } from "../own-secrets.ts";
 
 type Variables = CliContext["env"];
 
@@ -68,8 +68,8 @@ class CommandVariables {
     const settings = changedSettings(own, this.#env);
     const changes = difference(own, this.#env);
     file.changes = Object.fromEntries(Object.entries(changes).filter(([name]) => !settings.includes(name)));
+    if (Object.keys(changes).length > 0) keepSecrets();
     assign(this.#env, difference(this.#env, own));
-    keepSecrets(changes, own);
     return settings;
   }
 

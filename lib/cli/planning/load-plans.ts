@@ -10,12 +10,13 @@ import type { Registry } from "../../model/registry.ts";
 import { placesIn } from "../../plan/call-site.ts";
 import type { Settings } from "../../plan/inputs.ts";
 import { refusedForAll } from "../../plan/resolve.ts";
-import { RefusedPlan } from "../../plan/written.ts";
+import { taskSecrets } from "../../plan/task.ts";
+import { RefusedPlan, writtenPlan } from "../../plan/written.ts";
 import type { LeftOut } from "../../report/command-result.ts";
 import { printable } from "../../report/printable.ts";
 import { folderContent } from "../../scenario/loader/folder.ts";
 import { formatOf } from "../../scenario/loader/formats.ts";
-import { importedBy, ROOTS } from "../../scenario/loader/loaded-files.ts";
+import { importedBy, LOADED, ROOTS } from "../../scenario/loader/loaded-files.ts";
 import {
   type LoadedScenario,
   type LoadOptions,
@@ -28,12 +29,11 @@ import {
 } from "../../scenario/loader/loader.ts";
 import type { FileVariables } from "../../suites/prepared-run.ts";
 import type { CliContext } from "../context.ts";
-import { forgetOwnSecrets } from "../own-secrets.ts";
+import { followCode, keepSecrets, ownSecrets } from "../own-secrets.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import { acceptMarkedEnvFiles } from "./env-files.ts";
 import { variablesOf } from "./file-variables.ts";
-import { adoptScenarioSecrets } from "./node-env-flag.ts";
 
 /** The command warns about a file that takes longer than this to load. */
 const SLOW_LOAD_SECONDS = 5;
@@ -68,8 +68,15 @@ export async function loadProjectExports(
 
 function adopted(loaded: LoadedScenario, variables: FileVariables, context: CliContext): LoadedPlan {
   const { path, name, plan } = loaded;
-  adoptScenarioSecrets(plan.document.nodeEnv ?? {}, context);
-  return Object.assign(loaded, { variables, scenario: name === "default" ? path : `${path}#${name}` });
+  // The file of a finding has placeholders for the secrets that it can't read from a variable as they are.
+  const document = ownSecrets(context.env).reveal(plan.document, "this scenario");
+  const { setup: _setup, ...data } = document;
+  keepSecrets((known) => known.with(taskSecrets(plan.customs.tasks.values(), context.env)).withData(data));
+  return Object.assign(loaded, {
+    plan: document === plan.document ? plan : writtenPlan({ ...plan, document }),
+    variables,
+    scenario: name === "default" ? path : `${path}#${name}`,
+  });
 }
 
 function asScenario<T>(written: string, context: CliContext, loadWith: (options: LoadOptions) => Promise<T>) {
@@ -86,6 +93,7 @@ export async function guarded<T>(
   loadWith: (options: LoadOptions) => Promise<T>,
 ): Promise<T> {
   acceptMarkedEnvFiles();
+  followCode(LOADED);
   // Turn a call of `process.exit` during loading into an error. Otherwise a file that exits with 0 would count as
   // passed.
   const removeExitHandler = context.onExit(() => endedBy(written));
@@ -120,7 +128,6 @@ export async function guarded<T>(
     return await Promise.race([load(), uncaught.promise]);
   } finally {
     over.abort("the file has loaded");
-    forgetOwnSecrets();
     removeExitHandler();
     removeUncaughtHandler();
   }

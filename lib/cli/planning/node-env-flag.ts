@@ -5,8 +5,6 @@ import { readNodeEnv } from "../../plan/topology/node-env.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import type { CliContext } from "../context.ts";
-import { forgetOwnSecrets } from "../own-secrets.ts";
-import { freeName } from "./kept-secrets.ts";
 
 export const NODE_ENV_OPTION: OptionSpec = {
   flags: "--node-env <NAME=value>",
@@ -22,7 +20,7 @@ export function nodeEnvOf(args: Arguments): NodeEnv {
 }
 
 /**
- * Adds the secrets of `--node-env` to the command's own environment, because all output hides those that it finds there.
+ * Adds the secrets of `--node-env` to the command's own environment, from which its workers and a replay take them.
  * @throws CodedError NR-CLI-VALUE
  */
 export function adoptNodeSecrets(args: Arguments, { env }: Pick<CliContext, "env">): void {
@@ -33,17 +31,6 @@ export function adoptNodeSecrets(args: Arguments, { env }: Pick<CliContext, "env
     }
     Object.assign(env, { [name]: value });
   }
-  forgetOwnSecrets();
-}
-
-/**
- * Adds the secrets of a scenario's `nodeEnv` to the command's environment. A name that is already taken gets a number
- * as a suffix, because scenarios may use different secrets.
- */
-export function adoptScenarioSecrets(nodeEnv: NodeEnv, { env }: Pick<CliContext, "env">): void {
-  for (const [name, value] of Object.entries(secretVariables(nodeEnv)))
-    Object.assign(env, { [freeName(name, value, env)]: value });
-  forgetOwnSecrets();
 }
 
 function nameAndValue(written: string): [string, string] {

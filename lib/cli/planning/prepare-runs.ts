@@ -17,6 +17,7 @@ import type { PreparedRun } from "../../suites/prepared-run.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { loadingContext, PROJECT_OPTIONS } from "../project/find.ts";
 import { projectFolder } from "../project/place.ts";
 import { decidingWords, flagWords } from "../running/again.ts";
@@ -111,7 +112,11 @@ async function runsOf(
   { cells, jobs, registry, context }: Circumstances,
   pace: ProofPace,
 ) {
-  const common = { scenario: loaded.scenario, scenarioDigest: loaded.digest, sources: sourcesOf(loaded, context.env) };
+  const common = {
+    scenario: loaded.scenario,
+    scenarioDigest: loaded.digest,
+    sources: sourcesOf(loaded, ownSecrets(context.env)),
+  };
   const folder = relative(projectFolder(args, context.folder), context.folder);
   const origin = { file: test.file, name: loaded.name, title: test.title, digest: loaded.digest, folder, twins };
   return await allOrRefused(cells, async (cell) => {

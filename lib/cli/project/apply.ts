@@ -15,7 +15,6 @@ import type { Arguments } from "../arguments.ts";
 import type { ProjectKey } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
-import { forgetOwnSecrets } from "../own-secrets.ts";
 import { variablesOf } from "../planning/file-variables.ts";
 import { IS_CHILD } from "../planning/idle-variables.ts";
 import { readReporters } from "../running/run-flags.ts";
@@ -151,7 +150,6 @@ export function applyProject(
   }
   const placeOf = (setting: string) => places.get(setting) ?? variablesOf(context).placeOf(setting);
   anchorPaths(dirname(project.path), (name) => placeOf(name) !== undefined, context);
-  forgetOwnSecrets();
 
   const own = (flag: string) => defaults.filter((one) => one.flag === flag).map(({ value }) => value);
   // Report the default preset as if it had been given, so that the printed rerun command still works after the default

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
-import { Secrets } from "../../core/secrets.ts";
+import { hiddenVariables } from "../../core/secrets.ts";
 import { readRegular } from "../../host/run-folder/regular-file.ts";
 import { isSteps } from "../../model/steps.ts";
 import type { PlanLock } from "../../plan/lock.ts";
@@ -13,6 +13,7 @@ import { pointerOf } from "../../scenario/loader/project/pointer.ts";
 import type { OptionSpec } from "../command.ts";
 import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { type LoadedPlan, loadRecordedPlan } from "../planning/load-plans.ts";
 
 /** The flag for commands that reload a run's custom workloads, expectations and tasks. */
@@ -67,7 +68,8 @@ export async function recordedScenario(wanted: Wanted, context: CliContext): Pro
     })
     .catch((thrown: unknown) => {
       // If a secret's variable is missing, report that instead, because it is probably why the file failed to load.
-      new Secrets(context.env).reveal(plan, "the run's scenario file");
+      const needed = new Set([...hiddenVariables(plan), ...(environment.variables ?? [])]);
+      ownSecrets(context.env).require([...needed], "the run's scenario file");
       throw thrown;
     });
   const { customs } = loaded.plan;
@@ -84,7 +86,7 @@ export async function recordedScenario(wanted: Wanted, context: CliContext): Pro
     );
   }
   const isChanged = loaded.digest !== environment.scenarioDigest;
-  return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, context.env), isChanged };
+  return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, ownSecrets(context.env)), isChanged };
 }
 
 async function loadOriginal(
@@ -105,7 +107,7 @@ async function loadOriginal(
   });
   if (mayDiffer) return loaded;
   if (loaded.digest === scenarioDigest) {
-    const { files, late } = sourcesOf(loaded, context.env);
+    const { files, late } = sourcesOf(loaded, ownSecrets(context.env));
     const changed = late.find(
       (path) => existsSync(join(folder, path)) && readRegular(join(folder, path)) !== files.get(path),
     );

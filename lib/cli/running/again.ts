@@ -1,10 +1,9 @@
-import { withoutUrlPasswords } from "../../core/redaction.ts";
-import { Secrets } from "../../core/secrets.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { Arguments } from "../arguments.ts";
 import type { OptionSpec } from "../command.ts";
 import type { CliContext } from "../context.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { readFlag } from "../read-arguments.ts";
 import { RUN_OPTIONS } from "./run-flags.ts";
 
@@ -26,8 +25,8 @@ export function decidingWords(args: Arguments, options: readonly OptionSpec[], s
 /** Returns a complete shell command, including the variables that affect what a run does. */
 export function commandLine(words: readonly string[], env: CliContext["env"]): string {
   const { seed: _seed, out: _out, keep: _keep, ...from } = readEnvironment(env).from;
-  const { hide } = new Secrets(env);
-  const quoted = (word = "") => withVariables(withoutUrlPasswords(hide(word)));
+  const { hide } = ownSecrets(env);
+  const quoted = (word = "") => withVariables(hide(word));
   const variables = Object.values(from).map((name) => `${name}=${quoted(env[name])}`);
   return [...variables, "nomos-run", ...words.map((word) => quoted(word))].join(" ");
 }

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { optionError } from "../../core/refusals.ts";
-import { hiddenVariables, Secrets } from "../../core/secrets.ts";
+import { hiddenVariables } from "../../core/secrets.ts";
 import { orAbort } from "../../core/wait.ts";
 import { checkSettings } from "../../deployers/kubernetes/deployment.ts";
 import { type RunnerJob, startRunnerJob } from "../../deployers/kubernetes/jobs/runner-job.ts";
@@ -23,6 +23,7 @@ import { readTarget } from "../../scenario/loader/loader.ts";
 import type { Outcome, PreparedRun } from "../../suites/prepared-run.ts";
 import type { CliContext } from "../context.ts";
 import { notesTo } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { ARCHIVE, loadPlan } from "../planning/load-plans.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
 import type { Call } from "./call.ts";
@@ -196,6 +197,6 @@ async function packed(target: string, context: CliContext): Promise<{ content: U
 
 /** Returns the secret variables whose values are in these arguments. */
 function secretsAmong(args: readonly string[], env: CliContext["env"]): Readonly<Record<string, string>> {
-  const used = hiddenVariables(new Secrets(env).hide(args));
-  return Object.fromEntries(used.map((name) => [name, env[name] ?? ""]));
+  const { hide, variables } = ownSecrets(env);
+  return Object.fromEntries(hiddenVariables(hide(args)).map((name) => [name, variables[name] ?? ""]));
 }

@@ -57,6 +57,8 @@ import {
 } from "../../search/workers/remains.ts";
 import { type CliContext, processContext } from "../context.ts";
 import { listenForSignals } from "../interrupts.ts";
+import { writeOwn } from "../output.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { variablesOf } from "../planning/file-variables.ts";
 import { type LoadedPlan } from "../planning/load-plans.ts";
 import { commandLine, flagWords } from "../running/again.ts";
@@ -84,14 +86,14 @@ export async function runWorker(): Promise<number> {
     setting ??= openSetting(request.setting, context);
     const reply = await setting.then((open) => runJob(request, open, signal, context)).catch(replyTo);
     interrupts.release();
-    process.stdout.write(`${REPLY_MARK}${asLine(reply)}\n`);
+    writeOwn("stdout", `${REPLY_MARK}${asLine(reply)}\n`);
   };
   for await (const line of createInterface({ input: process.stdin })) {
     if (line === END) break;
     if (line === CANCEL) {
       interrupt();
     } else if (line === PROBE) {
-      process.stdout.write(`${REPLY_MARK}${PROBE}\n`);
+      writeOwn("stdout", `${REPLY_MARK}${PROBE}\n`);
     } else {
       cancel = new AbortController();
       answered = answer(JSON.parse(line) as Request, cancel.signal);
@@ -220,7 +222,7 @@ async function runJob(
     judgesCutOff: isTrial,
     page: job.type === "file",
     scenarioDigest: loaded?.digest ?? null,
-    ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, context.env) }),
+    ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, ownSecrets(context.env)) }),
     onStart: () => (event) => void events.push(event),
   });
   const report = await started.report;

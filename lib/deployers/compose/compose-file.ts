@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { inTexts } from "../../core/redaction.ts";
 import type { ContainerSpec } from "../../host/docker/containers/container-settings.ts";
 import { CONTAINER_SETTINGS, publishedPorts } from "../../host/docker/containers/container-settings.ts";
 import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
@@ -30,29 +31,33 @@ export const COMPOSE_FILE = "docker-compose.yml";
  * user. State stays in the containers, as in a run, or on a tmpfs if the image has no folder that its user can write to.
  *
  * The containers don't have our labels, so neither `ps` nor `clean` finds them.
+ * @param secrets the variables that the nodes take from the environment of the compose tool
  */
-export async function composeFile({ runId, subnets, nodes }: ComposeStack): Promise<string> {
+export async function composeFile(
+  { runId, subnets, nodes }: ComposeStack,
+  secrets: readonly string[] = [],
+): Promise<string> {
   // Loaded lazily because few commands write this file.
   const { default: yaml } = await import("yaml");
   const stack = {
-    services: Object.fromEntries(nodes.map((node) => [node.bound.name, service(node)])),
+    services: Object.fromEntries(nodes.map((node) => [node.bound.name, service(node, secrets)])),
     networks: Object.fromEntries(
       (["peers", "control"] as const).map((name) => [name, network(NETWORKS[name], subnets[name])]),
     ),
   };
   // Compose 1.29 reads YAML 1.1, in which more words have a special meaning. Quotes keep our values as strings.
   const style = { defaultStringType: "QUOTE_DOUBLE", defaultKeyType: "PLAIN", lineWidth: 0 } as const;
-  const text = yaml.stringify(literal(stack), { ...style, aliasDuplicateObjects: false });
+  const text = yaml.stringify(stack, { ...style, aliasDuplicateObjects: false });
   return `# The network of run ${runId}. After the run, this command boots it again:
 #   docker-compose -f ${COMPOSE_FILE} up
 # The engine must have each image that no service builds. "down" deletes the nodes' state.
 ${text}`;
 }
 
-function service(node: ComposeNode) {
+function service(node: ComposeNode, secrets: readonly string[]) {
   const { bound, image, buildFolder, user, entrypoint, args, env, files, stopSignal, memoryBytes, cpus } = node;
   const { droppedCapabilities, securityOptions, log } = CONTAINER_SETTINGS;
-  return {
+  const settings = literal({
     image,
     ...(buildFolder && { build: buildFolder }),
     ...(entrypoint && { entrypoint }),
@@ -77,7 +82,9 @@ function service(node: ComposeNode) {
     cap_drop: droppedCapabilities,
     security_opt: securityOptions,
     logging: log,
-  };
+  });
+  settings.environment.push(...secrets.map((name) => `${name}=\${${name}:?the nodes need this secret}`));
+  return settings;
 }
 
 function network({ internal, options }: (typeof NETWORKS)[keyof typeof NETWORKS], subnet: string) {
@@ -85,9 +92,6 @@ function network({ internal, options }: (typeof NETWORKS)[keyof typeof NETWORKS]
 }
 
 /** Escapes dollar signs, which the compose tools would expand as variables. */
-function literal(value: unknown): unknown {
-  if (typeof value === "string") return value.replaceAll("$", "$$$$");
-  if (Array.isArray(value)) return value.map(literal);
-  if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, literal(entry)]));
+function literal<T>(value: T): T {
+  return inTexts(value, (text) => text.replaceAll("$", "$$$$"));
 }

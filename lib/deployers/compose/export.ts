@@ -45,7 +45,7 @@ export async function composeFiles(network: Exported): Promise<readonly Rendered
     });
   }
   return [
-    { path: COMPOSE_FILE, content: await composeFile({ runId, subnets, nodes }) },
+    { path: COMPOSE_FILE, content: await composeFile({ runId, subnets, nodes }, network.secrets) },
     ...nodes.flatMap(({ bound: { name }, files }) =>
       files.map((file) => ({ ...file, path: `nodes/${name}/${file.path}` })),
     ),

@@ -21,7 +21,7 @@ import {
   statefulSetOf,
 } from "./objects.ts";
 import { podSettings, releaseNames } from "./settings.ts";
-import { EXPORTED, LISTEN_PLACEHOLDER } from "./supervisor/exported-boot.ts";
+import { EXPORTED, LISTEN_PLACEHOLDER, NODE_VARIABLE } from "./supervisor/exported-boot.ts";
 import { differenceFrom } from "./supervisor/shared-text.ts";
 
 /** Placeholders that are replaced with Helm template expressions after the objects are serialised. */
@@ -40,7 +40,17 @@ const HELM_MARGIN = 1.03;
 export type Exported = Pick<DeployContext, "plan" | "nodeKind" | "genesis" | "clock"> & {
   readonly prepared: PreparedNodes;
   readonly env: Variables;
+  /** The nodes' variables whose values must stay out of the files. */
+  readonly secrets: readonly string[];
 };
+
+/** The Secret that the user makes for the secret variables of an exported network. */
+const USERS_SECRET = "nomos-node-env";
+
+export function secretCommand(secrets: readonly string[]): string {
+  const values = secrets.map((name) => `--from-literal=${name}="$${name}"`);
+  return `run: kubectl create secret generic ${USERS_SECRET} ${values.join(" ")}`;
+}
 
 /** Returns a file for `kubectl apply` that boots a network without a runner. */
 export async function manifestFiles(network: Exported): Promise<readonly RenderedFile[]> {
@@ -96,7 +106,8 @@ function checkFitsHelm(template: string): void {
  * Services have no addresses until they are created, so the files contain placeholders from a reserved range, which the
  * supervisors replace.
  */
-async function manifestOf({ plan, nodeKind, prepared, genesis, clock }: Exported, release: Release): Promise<string> {
+async function manifestOf(network: Exported, release: Release): Promise<string> {
+  const { plan, nodeKind, prepared, genesis, clock, secrets } = network;
   const { nodes } = plan.topology;
   const bound = nodes.map(({ name, index }) => ({
     ...boundToService(name, `240.0.${index >> 8}.${index & 255}`),
@@ -115,7 +126,7 @@ async function manifestOf({ plan, nodeKind, prepared, genesis, clock }: Exported
     const boot = JSON.stringify({ ...bootOf({ plan, binding, node }, rendered, program), placeholders });
     shared ??= sharedFiles(release, boot);
     const own = secretsOf(release, shape, EXPORTED.own, JSON.stringify(shared.differenceOf(boot)));
-    objects.push(...own, withSecrets(statefulSetOf(release, shape, 1), [...shared.secrets, ...own]));
+    objects.push(...own, withSecrets(statefulSetOf(release, shape, 1), [...shared.secrets, ...own], secrets));
   }
   return [...(shared?.secrets ?? []), ...objects].map((object) => `---\n${asYaml(object)}`).join("");
 }
@@ -135,11 +146,20 @@ function secretsOf(release: Release, owner: Pick<PodShape, "name" | "role">, fil
   });
 }
 
-/** Mounts these Secrets together, in place of the pod's single one. */
-function withSecrets(statefulSet: KubeObject, secrets: readonly KubeObject[]): KubeObject {
+/** Mounts these Secrets together, in place of the pod's single one, and adds the variables from the user's Secret. */
+function withSecrets(
+  statefulSet: KubeObject,
+  secrets: readonly KubeObject[],
+  variables: readonly string[],
+): KubeObject {
   const sources = secrets.map(({ metadata: { name } }) => ({ secret: { name } }));
   const volumes = [{ name: "secret", secret: null, projected: { sources } }];
-  return patched(statefulSet, { spec: { template: { spec: { volumes } } } }) as KubeObject;
+  const env = variables.map((key) => ({
+    name: NODE_VARIABLE + key,
+    valueFrom: { secretKeyRef: { name: USERS_SECRET, key } },
+  }));
+  const spec = { volumes, ...(env.length > 0 && { containers: [{ name: "node", env }] }) };
+  return patched(statefulSet, { spec: { template: { spec } } }) as KubeObject;
 }
 
 /** Write YAML 1.1, which Kubernetes reads. More words have a special meaning in that version and need quotes. */

@@ -3,6 +3,7 @@ import {
   fstatSync,
   openSync,
   readdirSync,
+  readFileSync,
   readSync,
   renameSync,
   rmSync,
@@ -11,6 +12,7 @@ import {
 } from "node:fs";
 import { join, relative } from "node:path";
 import { StringDecoder } from "node:string_decoder";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { errorText, systemCode } from "../../core/errors.ts";
 import { type Form, SecretMatcher } from "../../core/secret-matcher.ts";
 import { PLACEHOLDER, Secrets } from "../../core/secrets.ts";
@@ -21,6 +23,9 @@ const CHUNK_BYTES = 1 << 16;
 const SEALED = ["events.ndjson", "plan.lock.json", "run.json", "report.html", "sources"];
 /** Snapshot archives aren't redacted, because a change would break their digests and prevent restoring them. */
 const SAVED_STATE = /^snapshots\/.*\.tgz$/;
+/** The documents that commands read again. All other files are the nodes' own, or only for people. */
+const OWN_DOCUMENT = /^(?!nodes\/).*\.json$/;
+const MOST_UNPACKED_BYTES = 2 ** 28;
 
 /**
  * Replaces secrets in the files that nodes have read or written: their logs, configuration and state. All other bytes
@@ -38,17 +43,39 @@ export function hideSecretsIn(runFolder: string, secrets: Secrets): readonly str
     }
   };
   const masksIn = maskFinder(secrets);
-  const hideIn = (path: string, file: number) => {
-    if (masksIn(file).next().done) return;
-    if (SAVED_STATE.test(relative(runFolder, path))) throw new Error("hiding them would damage the snapshot");
-    replaceFile(path, file, (copy) => {
-      if (isText(file)) {
-        for (const piece of piecesOf(file)) writeFileSync(copy, secrets.hide(piece));
-      } else {
+  const hideIn = (path: string, file: number): boolean => {
+    const place = relative(runFolder, path);
+    const replace = (write: (copy: number) => void) => {
+      if (SAVED_STATE.test(place)) throw new Error("hiding them would damage the snapshot");
+      replaceFile(path, file, write);
+      return true;
+    };
+    if (isGzip(file)) {
+      const unpacked = `${path}.${process.pid}.unpacked`;
+      try {
+        const bytes = gunzipSync(readFileSync(file), { maxOutputLength: MOST_UNPACKED_BYTES });
+        writeFileSync(unpacked, bytes, { flag: "wx" });
+        const isChanged = withRegular(unpacked, (inner) => hideIn(unpacked, inner));
+        return isChanged && replace((copy) => writeFileSync(copy, gzipSync(readFileSync(unpacked))));
+      } finally {
+        rmSync(unpacked, { force: true });
+      }
+    }
+    if (!isText(file)) {
+      if (masksIn(file).next().done) return false;
+      return replace((copy) => {
         for (const chunk of chunksOf(file)) writeFileSync(copy, chunk);
         for (const { at, stars } of masksIn(file)) writeSync(copy, stars, 0, stars.length, at);
-      }
-    });
+      });
+    }
+    const hide = (text: string) => (OWN_DOCUMENT.test(place) ? secrets.hideInDocument(text) : secrets.hide(text));
+    for (const piece of piecesOf(file)) {
+      if (hide(piece) === piece) continue;
+      return replace((copy) => {
+        for (const each of piecesOf(file)) writeFileSync(copy, hide(each));
+      });
+    }
+    return false;
   };
   const walk = (folder: string) => {
     for (const entry of readdirSync(folder, { withFileTypes: true })) {
@@ -63,15 +90,19 @@ export function hideSecretsIn(runFolder: string, secrets: Secrets): readonly str
 }
 
 /**
- * The command `hide-secrets FOLDER`. The guardian process runs it after removing the nodes of a run that was killed or
+ * The command `hide-secrets FOLDER VARIABLE...`. The guardian process runs it after removing the nodes of a run that was killed or
  * left running.
  */
 export function runHideSecrets(
-  [folder]: readonly string[],
+  [folder, ...names]: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
   print: (line: string) => void,
 ): number {
-  const warnings = folder === undefined ? ["the run folder is missing"] : hideSecretsIn(folder, new Secrets(env));
+  const secrets = new Secrets(
+    env,
+    names.map((name) => [name, env[name] ?? ""]),
+  );
+  const warnings = folder === undefined ? ["the run folder is missing"] : hideSecretsIn(folder, secrets);
   for (const warning of warnings) print(warning);
   return warnings.length === 0 ? 0 : 1;
 }
@@ -123,6 +154,12 @@ function maskFinder({ forms }: Secrets): (file: number) => Generator<{ at: numbe
       }
     }
   };
+}
+
+function isGzip(file: number): boolean {
+  const start = Buffer.alloc(3);
+  readSync(file, start, 0, start.length, 0);
+  return start.toString("hex") === "1f8b08";
 }
 
 /** Matches control characters, except the white space and terminal escape codes that occur in logs. */

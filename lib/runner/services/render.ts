@@ -11,6 +11,8 @@ import { asText, shown } from "../../plan/shown.ts";
 import { SERVICE_VALUES } from "../../plan/topology/service-values.ts";
 import type { Run } from "../run.ts";
 
+const MOST_SETTINGS_BYTES = 2 ** 20;
+
 /** The files and the command of a service. */
 export interface RenderedService extends RenderedNode {
   /** The text that its standard input gets after each start; null if it takes no input. */
@@ -43,6 +45,8 @@ export async function renderService(
         content: content instanceof URL ? await readFile(content) : content,
       })),
     );
+    const texts = files.map(({ path, content }) => ({ [basename(path)]: settingsText(content) }));
+    await run.keepSecretsOf?.([args, args.join(" "), env, input, texts]);
     return { program, args, env, files, state, input, ...(input !== null && { takesInput: true as const }) };
   } catch (cause) {
     const hint = (cause instanceof CodedError && cause.hint) || "Correct its args, env, files or input.";
@@ -51,6 +55,11 @@ export async function renderService(
       cause,
     });
   }
+}
+
+/** Returns the text of a file that may hold settings. A large file is a program or a database. */
+function settingsText(content: string | Uint8Array): string {
+  return content.length > MOST_SETTINGS_BYTES ? "" : Buffer.from(content).toString().trim();
 }
 
 /** Names a service in an error, with the line of its declaration. */

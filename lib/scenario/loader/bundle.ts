@@ -45,6 +45,8 @@ interface PackOptions extends ScenarioFiles {
   readonly pointers: ReadonlyMap<string, string>;
   readonly assets: readonly string[];
   readonly out: string;
+  /** Sees the folder whose files will be packed. It may refuse them by throwing. */
+  readonly check?: (folder: string) => void;
 }
 
 /**
@@ -84,6 +86,7 @@ export async function packScenario(options: PackOptions): Promise<readonly strin
     if (text === undefined) cpSync(join(root, place), join(staging, place), { recursive: true, dereference: true });
     else writeFileSync(join(staging, place), text);
   }
+  options.check?.(staging);
   const files = Object.fromEntries(
     places
       .filter((place) => statSync(join(staging, place)).isFile())

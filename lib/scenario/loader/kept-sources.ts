@@ -2,8 +2,10 @@ import { readFileSync, realpathSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { textRedactor } from "../../core/redaction.ts";
-import { secretVariables } from "../../core/secret-variables.ts";
+import { isSecretKey } from "../../core/secret-variables.ts";
+import { PLACEHOLDER, type Secrets } from "../../core/secrets.ts";
 import { sumBy } from "../../core/statistics/sum.ts";
+import { ASSIGNED } from "../../core/written-secrets.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { isSecret } from "../../plan/task.ts";
@@ -14,11 +16,6 @@ import type { LoadedScenario } from "./loader.ts";
 const FOLDER = "sources";
 /** If the sources are larger than this, packages are left out to keep run folders small. */
 const MAX_CHARACTERS = 10_000_000;
-/** Shorter secrets are not redacted, because they would also match ordinary code. */
-const MIN_SECRET_LENGTH = 8;
-/** Matches a string that is assigned to a name, as in `token: "..."`, `API_KEY = '...'` and `env.TOKEN ?? "..."`. */
-const ASSIGNED =
-  /\b([\w-]{1,100})(["'\]]{0,2}\s{0,20}(?::|=|: string =|\?\?|\|\|)\s{0,20})(["'`])(?:\\.|(?!\3)[^\\\n]){1,4000}\3/g;
 
 /** The files of a scenario, for a run folder. */
 export interface KeptSources {
@@ -28,17 +25,15 @@ export interface KeptSources {
   readonly files: ReadonlyMap<string, string>;
   /** The paths that are imported only during the run. The scenario's digest doesn't cover them. */
   readonly late: readonly string[];
+  /** The secret variables that the files read; absent if there are none. */
+  readonly variables?: string[] | undefined;
 }
 
 /**
  * Returns the files of a scenario as they were loaded, without secrets.
  * @param keys the secrets of wallets
  */
-export function sourcesOf(
-  loaded: LoadedScenario,
-  env: Readonly<Record<string, string | undefined>>,
-  keys: readonly Uint8Array[] = [],
-): KeptSources {
+export function sourcesOf(loaded: LoadedScenario, secrets: Secrets, keys: readonly Uint8Array[] = []): KeptSources {
   const { name, texts } = loaded;
   const size = sumBy(texts.values(), ({ length }) => length);
   const late = lateImports(new Map([...texts].filter(([path]) => loaded.files.includes(path))));
@@ -46,41 +41,46 @@ export function sourcesOf(
   const own = realpathSync(loaded.path);
   const root = commonFolder([own, ...imported]);
   const placeOf = (path: string) => join(FOLDER, relative(root, path));
-  const redact = sourceRedactor(loaded, env, keys);
+  const redact = sourceRedactor(loaded, secrets, keys);
+  const ownTexts: string[] = [];
   const files = new Map<string, string>();
   for (const path of new Set([own, ...imported, ...imported.flatMap((path) => settingsAbove(path, root))])) {
     // Skip unreadable configuration files, since the scenario loaded without them.
     const text = texts.get(path) ?? attempt(() => readFileSync(path, "utf8"));
-    if (text !== null) files.set(placeOf(path), isInPackage(placeOf(path)) ? text : redact(text));
+    if (text === null) continue;
+    if (!isInPackage(placeOf(path))) ownTexts.push(text);
+    files.set(placeOf(path), isInPackage(placeOf(path)) ? text : redact(text));
   }
   for (const [path, text] of loaded.pointers) files.set(placeOf(path), text);
-  return { scenario: placeOf(own) + (name === "default" ? "" : `#${name}`), files, late: late.map(placeOf) };
+  const variables = secrets.namedIn(ownTexts);
+  return {
+    scenario: placeOf(own) + (name === "default" ? "" : `#${name}`),
+    files,
+    late: late.map(placeOf),
+    ...(variables.length > 0 && { variables }),
+  };
 }
 
+/** Returns a function that removes the secrets from a scenario's code. */
 function sourceRedactor(
   { plan }: LoadedScenario,
-  env: Readonly<Record<string, string | undefined>>,
+  secrets: Secrets,
   keys: readonly Uint8Array[],
 ): (text: string) => string {
-  const tasks = [...plan.customs.tasks.values()];
-  const options = tasks.flatMap((task) => Object.entries(task.options));
-  const secrets = options.filter(([name, option]) => isSecret(name, option));
-  const declared = new Set(secrets.flatMap(([name, { variable }]) => [name, variable]));
-  const isSecretName = (name: string) => declared.has(name) || isSecret(name, { summary: "" });
-  const values = [
-    ...[...declared].map((name) => name && env[name]),
-    ...secrets.map(([, option]) => option.default),
-    ...tasks.flatMap(({ handed }) => [...handed.values()]),
-  ];
-  const redact = textRedactor([
-    ...values.flatMap((value = "") => (value.length < MIN_SECRET_LENGTH ? [] : [value])),
-    ...Object.values(secretVariables(env)),
-    ...keys,
-  ]);
+  const options = [...plan.customs.tasks.values()].flatMap((task) => Object.entries(task.options));
+  const declared = new Set(
+    options.flatMap(([name, option]) => (isSecret(name, option) ? [name, option.variable] : [])),
+  );
+  const redactKeys = textRedactor(keys);
   return (text) =>
-    redact(text).replace(ASSIGNED, (all, name: string, between: string, quote: string) =>
-      isSecretName(name) ? `${name}${between}${quote}[redacted]${quote}` : all,
-    );
+    redactKeys(secrets.hideInCode(text))
+      // The file of a finding has placeholders of its own.
+      .replace(PLACEHOLDER, (found) => (text.includes(found) ? found : "[redacted]"))
+      .replace(ASSIGNED, (all, name: string, between: string, quote: string, value: string) =>
+        (declared.has(name) || isSecretKey(name)) && !value.includes("${")
+          ? `${name}${between}${quote}[redacted]${quote}`
+          : all,
+      );
 }
 
 /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */

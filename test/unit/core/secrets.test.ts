@@ -13,12 +13,16 @@ test("redaction recognises every usual name of a secret variable, and no other n
   assert.deepEqual([...secret, ...open].filter(isHidden), secret);
 });
 
-test("redaction ignores short and ordinary values, so that it doesn't garble other text", () => {
-  const values = ["1", "true", "", "abc1", "password", "inconclusive", "validator-1", "127.0.0.1", "86400000", "/tmp"];
-  for (const value of [...values, "0".repeat(64), "/home/me/key.json", "nomos-run"]) {
-    const event = { text: `a ${value} b`, [value]: [value] };
-    assert.equal(new Secrets({ API_TOKEN: value }).hide(event), event, value);
+test("a secret that is an everyday text is hidden only beside its name, so that it doesn't garble other text", () => {
+  for (const value of ["1", "true", "password", "inconclusive", "validator-1", "nomos-run"]) {
+    const { hide } = new Secrets({ API_TOKEN: value });
+    const event = { text: `a ${value} b`, [value]: [value], nodeEnv: { OTHER: value } };
+    assert.equal(hide(event), event, value);
+    assert.equal(hide(`API_TOKEN=${value}`), "API_TOKEN=[secret:API_TOKEN]");
+    assert.deepEqual(hide({ nodeEnv: { API_TOKEN: value } }), { nodeEnv: { API_TOKEN: "[secret:API_TOKEN]" } });
   }
+  for (const value of ["", "/tmp", "0".repeat(64), "/home/me/key.json"])
+    assert.ok(new Secrets({ API_TOKEN: value }).isEmpty, value);
   assert.equal(new Secrets({ CACHE_KEY: "linux-node" }).hide("linux-node"), "linux-node");
   const { hide } = new Secrets({ DB_PASSWORD: "abc123", A_TOKEN: "transactions-7f3a91" });
   assert.equal(hide("9fabc123e0 abc123 transactions"), "9fabc123e0 [secret:DB_PASSWORD] transactions");
@@ -75,4 +79,72 @@ test("restoring redacted secrets names the missing variables, and reads only var
 test("a secret is hidden deep within nested options", () => {
   const nested = (text: string) => JSON.parse(`${'{"a":['.repeat(200)}"${text}"${"]}".repeat(200)}`);
   assert.deepEqual(new Secrets({ API_KEY: PLAIN }).hide(nested(PLAIN)), nested("[secret:API_KEY]"));
+});
+
+test("a short secret is hidden in sentences and in the user's data, but never in a name or a key", () => {
+  for (const value of ["x9Z", "abc1", "sunshine", "liveness", "clean-stop", "86400000", "127.0.0.1", "p@s"]) {
+    const secrets = new Secrets({ DB_PASSWORD: value });
+    const own = { [value]: 1, stage: value, workloads: [{ custom: false, options: { mode: value } }] };
+    assert.equal(secrets.hide(own), own, value);
+    const users = { text: value, doubt: `as ${value}.`, configPatch: { a: [value] }, custom: true, options: { value } };
+    assert.ok(!JSON.stringify(secrets.hide(users)).includes(value), value);
+    assert.deepEqual(secrets.reveal(secrets.hide(users), "it"), users);
+    for (const form of [btoa(value), encodeURIComponent(value)])
+      assert.match(secrets.hide(`as ${form}`), /^as \[secret/);
+  }
+  const secrets = new Secrets({ CARD_PIN: "4821", DB_PASSWORD: "sunshine" });
+  const hidden = secrets.hide({ t: 4821, configPatch: { pin: 4821 }, text: "mysql -psunshine at 48210" });
+  const text = "mysql -p[secret:DB_PASSWORD] at 48210";
+  assert.deepEqual(hidden, { t: 4821, configPatch: { pin: "[secret:CARD_PIN:number]" }, text });
+  assert.deepEqual(secrets.reveal(hidden.configPatch, "it"), { pin: 4821 });
+});
+
+test("a login or a key within a variable is hidden on its own too, whatever the variable's name", () => {
+  const key = "k7Qx2Vb9LmT4pZr8Wc3Ys6Nd";
+  const holders = [`https://rpc.test/v3/${key}`, `https://bot.test/bot12:${key}/send`, `wss://rpc.test/?k=${key}&v=1`];
+  holders.push(`redis://:${key}@db.test`, `https://${key}@git.test/a`, `host=db password=${key}`);
+  holders.push(`{"apiKey":"${key}"}`, `Authorization=Bearer ${key}`, `Authorization=Basic ${btoa(`me:${key}`)}`);
+  for (const holder of holders) {
+    const secrets = new Secrets({ TARGET: holder });
+    const said = [holder, `refused ${key}`, btoa(`app:${key}`)];
+    assert.match(
+      secrets.hide(said).join(" "),
+      /^\[secret:TARGET\] refused \[secret:TARGET:part\d\] \w+\[secret:/,
+      holder,
+    );
+    assert.deepEqual(secrets.reveal(secrets.hide(said), "it"), said);
+  }
+  assert.equal(new Secrets({ DB: "pg://app:p%40ss%2F9x@db" }).hide("as p@ss/9x"), "as [secret:DB:part2]");
+});
+
+test("a variable that a scenario takes is hidden if it may be a secret, and ordinary variables stay readable", () => {
+  const open = {
+    MODE: "staging",
+    RUST_LOG: "info,libp2p_gossipsub=debug",
+    DRIVE: "10000ms",
+    PEER: "http://node-1.test:8080/cryptarchia/info",
+    GITHUB_SHA: "5c6b28b0".repeat(5),
+    DATA: "/srv/x7Qx2Vb9/data",
+  };
+  const closed = { ACCOUNT: "Zq81xkP4", API_AUTH: "sunshine", WORDS: "able baker dog ".repeat(4).trim() };
+  const secrets = new Secrets({ ...open, ...closed, UNUSED: "Lm27wyT9", CHANGE: `https://git.test/commit/${"7f3a91c2".repeat(5)}` });
+  assert.ok(secrets.isEmpty);
+  assert.deepEqual(secrets.withCode([Object.keys({ ...open, ...closed }).join()]).variables, closed);
+  assert.deepEqual(
+    secrets.withData({ seed: "Lm27wyT9", list: Object.values({ ...open, ...closed }) }).variables,
+    closed,
+  );
+});
+
+test("code loses the secrets that it spells out, and nothing else", () => {
+  const secrets = new Secrets({ DB_PASSWORD: "postgres" });
+  const reads = `run("postgres", \`pg://\${user}:\${password}@db?token=\${token}\`); const token = env.TOKEN ?? "none";`;
+  assert.equal(secrets.hideInCode(reads), reads);
+  const spelled = [
+    '{ apiKey: "canary" }',
+    '["--password", "canary"]',
+    '"pg://me:canary@db"',
+    '"a=1\\ntoken=canary\\n"',
+  ];
+  for (const code of spelled) assert.doesNotMatch(secrets.hideInCode(`${code}; log("as canary")`), /canary/);
 });

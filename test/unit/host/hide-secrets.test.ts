@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { linkSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { Secrets } from "../../../lib/core/secrets.ts";
 import { hideSecretsIn } from "../../../lib/host/run-folder/hide-secrets.ts";
 import { scratch } from "../../support/program.ts";
@@ -73,4 +74,13 @@ test("redaction leaves a snapshot's archive unchanged, and warns if it contains 
   writeFileSync(archive, `\0${KEY}`);
   assert.match(hideSecretsIn(folder, secrets).join(), /validator-0\.tgz may still have secrets/);
   assert.equal(readFileSync(archive, "utf8"), `\0${KEY}`);
+});
+
+test("redaction reaches into a compressed log, and keeps the run's own documents readable", (t) => {
+  const folder = scratch(t);
+  writeFileSync(join(folder, "old.log.gz"), gzipSync(`${KEY} listen\n`));
+  writeFileSync(join(folder, "binding.json"), '{"listen":1}');
+  assert.deepEqual(hideSecretsIn(folder, secrets.with([["PW", "listen"]])), []);
+  assert.equal(gunzipSync(readFileSync(join(folder, "old.log.gz"))).toString(), "[secret:API_KEY] [secret:PW]\n");
+  assert.equal(readFileSync(join(folder, "binding.json"), "utf8"), '{"listen":1}');
 });

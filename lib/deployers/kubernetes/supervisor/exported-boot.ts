@@ -12,13 +12,20 @@ export const EXPORTED = { shared: "shared", own: "own" } as const;
 /** A placeholder in an exported network's files for the wildcard address, which differs between IPv4 and IPv6. */
 export const LISTEN_PLACEHOLDER = "240.255.0.0";
 
+/** The prefix of the supervisor's variables that belong to its node. They come from a Secret of the user's. */
+export const NODE_VARIABLE = "NOMOS_RUN_NODE_ENV_";
+
 /** Reads the boot instructions of an exported node; null if the folder has none. */
 export function readExportedBoot(folder: string, release: string, env: SupervisorContext["env"]): Boot | null {
   const [shared, own] = [EXPORTED.shared, EXPORTED.own].map((name) => readPieces(join(folder, name)));
   if (!shared || !own) return null;
   const text = restoredText(shared, JSON.parse(own) as Difference);
   const { placeholders = {} } = JSON.parse(text) as Boot;
-  return JSON.parse(withAddresses(text, placeholders, release, env)) as Boot;
+  const boot = JSON.parse(withAddresses(text, placeholders, release, env)) as Boot;
+  const secrets = Object.entries(env).flatMap(([name, value = ""]) =>
+    name.startsWith(NODE_VARIABLE) ? [[name.slice(NODE_VARIABLE.length), value] as const] : [],
+  );
+  return { ...boot, launch: { ...boot.launch, env: { ...boot.launch.env, ...Object.fromEntries(secrets) } } };
 }
 
 function readPieces(path: string): string | null {
