@@ -136,6 +136,7 @@ async function dispatch(argv: readonly string[], context: CliContext): Promise<n
     command.onRefused?.(args, context);
     throw thrown;
   });
+  keepFlagSecrets(configured.args, argv);
   // The project file may name the reporter too.
   using _ofProject = printsDocument(configured.args) ? logToErrors() : null;
   try {
@@ -150,12 +151,11 @@ async function configure(command: Command, args: Arguments, context: CliContext)
   // Imported on demand, so that other commands start quickly.
   if (configured.args.has("node-env"))
     (await import("./planning/node-env-flag.ts")).adoptNodeSecrets(configured.args, context);
-  keepFlagSecrets(configured.args);
   return configured;
 }
 
-/** Hides the secrets in the values of flags such as `--set path=value`, also in the refusal of such a value. */
-function keepFlagSecrets(args: Arguments): void {
+/** Hides the secrets in URLs and in flags such as `--set path=value`, also in the refusal of such a value. */
+function keepFlagSecrets(args: Arguments, argv: readonly string[]): void {
   const settings = ["set", "matrix", "node-env"].flatMap((flag) =>
     args.values(flag).map((written) => {
       const [, name = "", value = written] = /([^.=]*)=(.*)/s.exec(written) ?? [];
@@ -163,7 +163,8 @@ function keepFlagSecrets(args: Arguments): void {
       return { [name]: values.map((one) => (/^["[{]/.test(one) ? (jsonOrNull(one) ?? one) : one)) };
     }),
   );
-  if (settings.length > 0) keepSecrets((known) => known.withData(settings));
+  const given = [...settings, ...argv.filter((word) => word.includes("://"))];
+  if (given.length > 0) keepSecrets((known) => known.withData(given));
 }
 
 /** Parses the arguments. If some are invalid, passes the valid ones and the project's defaults to `onRefused`. */

@@ -9,7 +9,6 @@ import { isTaken } from "../../host/files/own-files.ts";
 import { makeFolder, spelledPath } from "../../host/files/paths.ts";
 import { filesIn } from "../../host/run-folder/written-files.ts";
 import { packScenario } from "../../scenario/loader/bundle.ts";
-import { isScript } from "../../scenario/loader/formats.ts";
 import { isInPackage } from "../../scenario/loader/imports.ts";
 import type { CommandDetail } from "../command.ts";
 import { ownSecrets } from "../own-secrets.ts";
@@ -71,7 +70,7 @@ function refuseSecrets(folder: string, secrets: Secrets): void {
     if (isInPackage(join(folder, place))) return [];
     const bytes = readFileSync(join(folder, place));
     const text = (place.endsWith("gz") ? (attempt(() => gunzipSync(bytes)) ?? bytes) : bytes).toString();
-    const hidden = isScript(place) ? secrets.hideInCode(text) : secrets.hideInFile(basename(place), text);
+    const hidden = /\.[cm]?[jt]sx?$/.test(place) ? secrets.hideInCode(text) : secrets.hideInFile(basename(place), text);
     const kept = hidden.split("\n");
     return hidden === text ? [] : [`${place}:${1 + text.split("\n").findIndex((line, i) => line !== kept[i])}`];
   });

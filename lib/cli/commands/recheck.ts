@@ -107,9 +107,10 @@ function lackingChecks({ customNodeKind, expectations, wallets }: Plan, registry
 
 /**
  * Returns true if a recheck needs the real secrets. Placeholders are enough for built-in expectations, but custom code
- * may need the values.
+ * may need the values, and all keys follow from the seed.
  */
-function needsSecrets({ expectations }: Plan, events: readonly RunEvent[]): boolean {
+function needsSecrets({ expectations, seed }: Plan, events: readonly RunEvent[]): boolean {
+  if (hiddenVariables(seed).length > 0) return true;
   const own = expectations.filter(({ custom }) => custom);
   return own.length > 0 && hiddenVariables([own, events.filter(({ type }) => type === "observation")]).length > 0;
 }

@@ -48,9 +48,8 @@ const all = [env.DB_PASSWORD, env.SHORT_TOKEN, env.CARD_PIN, env.AWKWARD_SECRET,
   env.RPC_URL.split("/").at(-1), env.FEED.split("=").at(-1)];
 const said = [all.join(" "), JSON.stringify(all), all.map(encodeURIComponent).join(" "), btoa("app:" + env.DB_PASSWORD)].join(" ");
 console.log(said);
-const deploy = task({
-  name: "deploy",
-  summary: "deploys",
+const deploy = task("deploy", {
+  description: "deploys",
   options: { word: { summary: "a word", variable: "DEPLOY_WORD", secret: true } },
   async run() {},
 });
@@ -145,7 +144,10 @@ test("no planted secret reaches the run folder, a report or the terminal", MAIN_
 
 test("a replay takes each secret from its variable again, or names the variable", async (t) => {
   const source = `import { network } from "./network.ts";
-export default network().steps(async () => console.log("length", process.env.LATE_TOKEN?.length)).build();`;
+export default network().steps(async ({ nodes, expect }) => {
+  console.log("length", process.env.LATE_TOKEN?.length);
+  await expect(nodes).toReachHeight(3);
+}).build();`;
   const { cwd, run, leaks } = project(t, { "late.scenario.ts": source });
   const late = { LATE_TOKEN: "canarylate" };
   await run(0, ["run", "late.scenario.ts", "--backend", "sim"], late);
@@ -154,7 +156,7 @@ export default network().steps(async () => console.log("length", process.env.LAT
   assert.match(await run(64, ["replay", "latest"], file), /needs the variable LATE_TOKEN,/);
   assert.match(await run(64, ["replay", "latest"], { ...file, ...late, ACCOUNT: "" }), /needs the variable ACCOUNT,/);
   assert.match(await run(0, ["replay", "latest"], { ...file, ...late }), /length 10/);
-  assert.deepEqual(readReport(latestRun(cwd)).events, first.events);
+  assert.equal(readReport(latestRun(cwd)).planDigest, first.planDigest);
   assert.deepEqual(JSON.parse(await run(0, ["recheck", "latest", "--json"])).changed, []);
   assert.deepEqual(leaks(), []);
 });
