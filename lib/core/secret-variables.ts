@@ -125,7 +125,7 @@ export function secretParts(text: string): readonly string[] {
     }),
     ...(text.match(PRIVATE_KEY) ?? []),
   ];
-  return [...new Set(found)].filter((part) => !isNoSecret(part) && !/\$[{A-Z]/.test(part));
+  return [...new Set(found)].filter((part) => !isNoSecret(part) && !/\$\{|^\$[A-Z_]+$/.test(part));
 }
 
 /** Returns true if the name of a setting says that its value is a secret. The name may be that of a variable. */

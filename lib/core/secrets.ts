@@ -162,9 +162,9 @@ export class Secrets {
 
   /** A run folder is untrusted input, so its placeholders may read only variables that would be hidden again. */
   #valueOf(name: string): string {
-    const value = this.#env[name];
-    if (value && maySuggestSecret(name)) return value;
-    return this.variables[name] ?? secretVariables({ [name]: value }, () => true)[name] ?? "";
+    const value = this.#env[name] ?? "";
+    const isSecret = maySuggestSecret(name) || this.variables[name] === value;
+    return isSecret || name in secretVariables({ [name]: value }, () => true) ? value : "";
   }
 }
 

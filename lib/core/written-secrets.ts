@@ -10,9 +10,12 @@ export const STRING = /(["'`])((?:\\.|(?!\1)[^\\\n]){1,4000})\1/g;
 export const ASSIGNED =
   /\b([\w-]{1,100})(["'\]]{0,2}\s{0,20}(?::|=|: string =|\?\?|\|\||(?<=--[\w-]+["']),)\s{0,20})(["'`])((?:\\.|(?!\3)[^\\\n]){1,4000})\3/g;
 
+/** On a blockchain, `token` may also name a currency. */
+const CURRENCY = /^[A-Z]{3,5}$/;
+
 export function secretsInCode(code: string): readonly NamedSecret[] {
   const assigned = [...code.matchAll(ASSIGNED)].flatMap(([, name = "", , , value = ""]) =>
-    isCommonplace(value) || value.includes("${") ? [] : secretsOfSetting(name, value),
+    !isSecretKey(name) || isCommonplace(value) || value.includes("${") ? [] : secretsOfSetting(name, value),
   );
   const strings = [...code.matchAll(STRING)].map(([, , text = ""]) => text.replaceAll("\\n", "\n"));
   return [...assigned, ...strings.flatMap((text) => secretsOfSetting("", text))];
@@ -25,7 +28,10 @@ export function secretsOfSetting(name: string, value: string): readonly NamedSec
     .replace(/\W+/g, "_")
     .replace(/^[\d_]+/, "");
   const parts = secretParts(value);
-  const isWhole = isSecretKey(name) || (name === variable && name in secretVariables({ [name]: value }));
+  const isWhole =
+    name === variable
+      ? name in secretVariables({ [name]: value })
+      : isSecretKey(name) && !isCommonplace(value) && !CURRENCY.test(value);
   if (isWhole && !isNoSecret(value)) return [[variable, value]];
   return parts.map((part) => [`${variable || "WRITTEN"}_SECRET`, part]);
 }

@@ -183,7 +183,8 @@ export function beginRun(options: RunOptions): Omit<Run, "reportSoFar"> {
     nodeKind: { ...options.nodeKind, program: { ...program, prepare } },
     program: () => found,
     recorder,
-    redact: (value) => redact(hide?.(value) ?? value),
+    // The order is the recorder's, because the report must repeat the texts of the events exactly.
+    redact: (value) => (hide ? hide(redact(value)) : redact(value)),
     stages: new StageRunner({
       clock,
       events: recorder,

@@ -194,7 +194,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     prepared,
     deployer,
     build: BUILD,
-    folder: { path, events, freeReserve, writeJson: (name, value) => folder.writeJson(name, hide(value)) },
+    folder: { path, events, freeReserve, writeJson: folder.writeJson },
     clock: startRunClock(systemClock),
     wallAtStart: wallNow(),
     startGuardian: async () => {

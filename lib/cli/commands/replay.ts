@@ -51,7 +51,7 @@ export const replayCommand: CommandDetail = {
     const own = subject
       ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, context)
       : null;
-    // The scenario file comes first, because it may set variables, or spell out a secret of the plan.
+    // The scenario file comes first, because it may load variables from a file.
     const stored = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
     if (own) ownSecrets(context.env).require(environment.variables ?? [], "the run's scenario file");
     const plan = withProofsOfRun(stored, report?.nodeProgram);

@@ -2,7 +2,6 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { CodedError, errorText } from "../../core/errors.ts";
-import { hiddenVariables } from "../../core/secrets.ts";
 import { pause } from "../../core/wait.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { backgroundClock, systemClock } from "../../host/machine/system-clock.ts";
@@ -73,10 +72,6 @@ function adopted(loaded: LoadedScenario, variables: FileVariables, context: CliC
   const document = ownSecrets(context.env).reveal(plan.document, "this scenario");
   const { setup: _setup, ...data } = document;
   keepSecrets((known) => known.with(taskSecrets(plan.customs.tasks.values(), context.env)).withData(data));
-  // A finding reads each secret from a variable, even one that its scenario has spelled out.
-  const secrets = ownSecrets(context.env);
-  for (const used of hiddenVariables(secrets.hide(data)))
-    if (!context.env[used]) Object.assign(context.env, { [used]: secrets.variables[used] });
   return Object.assign(loaded, {
     plan: document === plan.document ? plan : writtenPlan({ ...plan, document }),
     variables,

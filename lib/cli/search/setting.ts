@@ -1,4 +1,5 @@
 import { must } from "../../core/errors.ts";
+import { hiddenVariables } from "../../core/secrets.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
@@ -13,6 +14,7 @@ import type { Planner } from "../../search/generate/planner.ts";
 import type { Setting } from "../../search/workers/protocol.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CliContext } from "../context.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { variablesOf } from "../planning/file-variables.ts";
 import { loadPlan, loadTarget } from "../planning/load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
@@ -59,6 +61,10 @@ export async function openSetting(setting: Setting, context: CliContext) {
   variables.share();
   const original = setting.original === null ? null : await load(setting.original);
   variables.share();
+  // A finding reads each secret from a variable, even one that the scenario or a flag has spelled out.
+  const secrets = ownSecrets(context.env);
+  for (const name of hiddenVariables(secrets.hide([original?.plan.document, setting.flags])))
+    if (!context.env[name]) Object.assign(context.env, { [name]: secrets.variables[name] });
   const parts = builtIn(nodeBinaryOf(args));
   const settings: Settings = {
     ...planSettings(args, context),

@@ -158,7 +158,7 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
   });
   origin?.confirm(nodes.genesisId ?? genesis.id);
   const { binding } = nodes;
-  await folder.writeJson("binding.json", binding);
+  await folder.writeJson("binding.json", run.redact(binding));
   const chainStart = binding.chainStartMs - run.wallAtStart;
   recorder.emit("chain.scheduled", { chainStart, slotMs: plan.consensus.slotMs });
   return { deployment, nodes, genesis, needs, chainStart };

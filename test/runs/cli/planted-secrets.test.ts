@@ -55,7 +55,7 @@ const deploy = task("deploy", {
 });
 const teller = {
   name: "teller",
-  options: { apiKey: "canary4Option", pin: Number(env.CARD_PIN), word: env.DB_PASSWORD, password: "none", url: "none" },
+  options: { apiKey: "canary4Option", pin: Number(env.CARD_PIN), word: env.DB_PASSWORD, password: "canarydefault", url: "none" },
   async start(ctx) {
     process.stderr.write(Buffer.from(said + "\\n"));
     ctx.events.emit("observation", { by: "teller", data: { all, word: env.DEPLOY_WORD } });
@@ -139,7 +139,7 @@ test("no planted secret reaches the run folder, a report or the terminal", MAIN_
     ["fails"],
   );
   const given = { FLAG_PASSWORD: "canaryflag", HOOK: "https://hook.invalid/canary5Flag7Qx2Vb9Lm" };
-  assert.match(await run(64, ["replay", "latest"], given), /needs the variables PASSWORD\w*, URL_SECRET,/);
+  assert.match(await run(64, ["replay", "latest"], given), /needs the variables API_KEY, PASSWORD\w*, URL_SECRET,/);
 });
 
 test("a replay takes each secret from its variable again, or names the variable", async (t) => {
@@ -169,7 +169,7 @@ test("no planted secret reaches a finding, a bundle or an export", async (t) => 
 export default network().withExpectation({ name: "fails", judge }).withRunDuration("20s").build();`,
     "written.scenario.ts": `${head}const apiToken = "canarywritten";\nexport default network().withRunDuration("20s").build();`,
     "patched.scenario.ts": `${head}export default network().withRunDuration("20s")
-  .topologyWith((t) => t.nodeConfigPatch(0, { log: { level: process.env.DB_PASSWORD } })).build();`,
+  .topologyWith((t) => t.nodeConfigPatch(0, { peers: { links: { [process.env.ACCOUNT]: {} } } })).build();`,
   });
   const search = ["--backend", "sim", "--trials", "1", "--jobs", "1", "--shrink-budget", "0s"];
   await run(1, ["explore", "fails.scenario.ts", ...search]);
@@ -181,7 +181,7 @@ export default network().withExpectation({ name: "fails", judge }).withRunDurati
   assert.match(await run(64, ["bundle", "written.scenario.ts"]), /secret in written\.scenario\.ts:2/);
   assert.match(await run(64, ["bundle", "plain.scenario.ts", "--asset", ".env", "--to", "b.scenario.tgz"]), /\.env:1/);
 
-  assert.match(await run(64, ["export", "patched.scenario.ts", "--k8s", "none"]), /secrets of DB_PASSWORD/);
+  assert.match(await run(64, ["export", "patched.scenario.ts", "--k8s", "none"]), /secrets of ACCOUNT/);
   await run(0, ["export", "plain.scenario.ts", "--compose", "compose"]);
   assert.match(readFileSync(join(cwd, "compose/docker-compose.yml"), "utf8"), /"MODE=staging"[^]*"A=\$\{A:\?/);
   const image = { NOMOS_RUN_IMAGE: "registry.invalid/nomos-run:1" };

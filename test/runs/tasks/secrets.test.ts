@@ -116,11 +116,8 @@ test("a run passes a secret to its task without showing or recording it", async 
   const again = await tell(["replay", "latest"], { ...CANARIES, MY_SECRET: "another" });
   assert.equal(again.code, 0, again.said);
   const without = await tell(["replay", "latest"], { HANDED: CANARIES.HANDED });
-  assert.equal(without.code, 3);
-  assert.match(
-    without.said,
-    /NR-TASK-OPTION in tasks: task own needs a value for the secret option mine \(Set MY_SECRET\.\)/,
-  );
+  assert.equal(without.code, 64);
+  assert.match(without.said, /needs the variables MY_SECRET, NAMED, which are not set/);
   const unnamed = await tell(["replay", "latest"], { MY_SECRET: CANARIES.MY_SECRET, NAMED: CANARIES.NAMED });
   assert.match(unnamed.said, /task handed needs a value for the secret option apiToken/);
 });
