@@ -6,7 +6,7 @@ import { inParts } from "./redaction.ts";
 import { literalPattern } from "./secret-matcher.ts";
 import { isCommonplace, maySuggestSecret } from "./secret-variables.ts";
 
-export interface OrdinarySecret {
+interface OrdinarySecret {
   readonly text: string;
   /** The variable and the encoding, as a placeholder has them. */
   readonly label: string;

@@ -54,7 +54,7 @@ export function secretVariables(
 }
 
 /** Matches nothing but white space, a path, a filler such as a key of zeros, and what already stands for a secret. */
-const NO_SECRET = /^\s*$|^[.~]?\/[a-z.]+(\/[\w.@-]+)*\/?$|^(0x)?(.)\3{15,}$|^\*+$|\[(secret|redacted)\b/;
+const NO_SECRET = /^\s*$|^[.~]?\/[a-z.]+(\/[\w.@-]+)*\/?$|^(0x)?(.)\3{15,}$|^\*+$|^\$[A-Z_]+$|\[(secret|redacted)\b/;
 
 export function isNoSecret(value: string): boolean {
   return NO_SECRET.test(value);
@@ -99,8 +99,8 @@ const URL_PIECE =
   /(?<=[/=:])(?<!\b(?:commits?|blob|tree|raw|archive|blocks?|headers?|tx|transactions?|from|to)[/=])[\w%+~-]{16,}(?=$|[/?&#,;)])/g;
 /** Matches `password=x` and `--password x` within a line, `"password": "x"`, and a line such as `password: x`. */
 const SETTINGS = [
-  /\b([\w-]{1,100})=([\w+/=.~!@#%^:-]{1,4000})(?=$|[\s"'`;&,\\])/g,
-  /--([\w-]{1,100}) (?!-)([\w+/=.~!@#%^:-]{1,4000})(?=$|[\s"'`;\\])/g,
+  /\b([\w-]{1,100})=([\w+/.~!@#%^:-]{1,4000}={0,2})(?=$|[\s"'`;&,\\])/g,
+  /--([\w-]{1,100}) (?!-)([\w+/.~!@#%^:-]{1,4000}={0,2})(?=$|[\s"'`;\\])/g,
   /\b([\w-]{1,100})["']? {0,20}[:=] {0,20}["']([^"'\n$]+)["']/g,
   /^[ \t]{0,40}([\w-]{1,100}) {0,20}[:=] {0,20}([^\s"'$]+)\r?$/gm,
 ];
@@ -125,7 +125,7 @@ export function secretParts(text: string): readonly string[] {
     }),
     ...(text.match(PRIVATE_KEY) ?? []),
   ];
-  return [...new Set(found)].filter((part) => !isNoSecret(part) && !/\$\{|^\$[A-Z_]+$/.test(part));
+  return [...new Set(found)].filter((part) => !isNoSecret(part) && !part.includes("${"));
 }
 
 /** Returns true if the name of a setting says that its value is a secret. The name may be that of a variable. */
