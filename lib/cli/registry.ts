@@ -25,7 +25,8 @@ import { taskVariables } from "./setup/task-variables.ts";
  * @param env the variables that real nodes and tasks read
  */
 export function builtIn(nodeBinary?: string, env: Variables = process.env): Parts {
-  const openTransport = (node: BoundNode, clock = systemClock) => createUndiciTransport(node, clock);
+  const openTransport = (node: BoundNode, clock = systemClock, token?: string) =>
+    createUndiciTransport(node, clock, token);
   const backends = [
     createLocalDeployer({ openTransport }),
     createComposeDeployer({

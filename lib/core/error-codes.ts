@@ -72,6 +72,7 @@ export const ERROR_CODES = {
   "NR-DOCKER-SILENT": { class: "error", title: "The Docker Engine doesn't answer" },
   "NR-DOCKER-SUBNET": { class: "error", title: "The Docker Engine has no free subnet" },
   "NR-DOCKER-TOOLS": { class: "error", title: "The image with the tools for link faults is missing" },
+  "NR-DOCKER-TUNNEL": { class: "error", title: "The tunnel to a remote Docker Engine didn't start, or ended" },
   "NR-HOST-ARCHIVE": { class: "error", title: "An archive can't be unpacked" },
   "NR-HOST-CHECKSUM": { class: "error", title: "A file doesn't match its checksum, or has none" },
   "NR-HOST-COMMAND": { class: "error", title: "A command failed" },
@@ -276,6 +277,7 @@ export const ERROR_CODES = {
   "NR-RUN-READY": { class: "error", title: "The network didn't become ready in time" },
   "NR-RUN-RECORD": { class: "error", title: "The event stream can't be written" },
   "NR-RUN-STAGE": { class: "error", title: "A stage of the run failed or timed out" },
+  "NR-RUN-STRANGER": { class: "error", title: "Another user of the machine has called a node" },
   "NR-RUN-TEARDOWN": { class: "error", title: "A teardown step failed or timed out" },
 
   "NR-SERVICE-PROGRAM": { class: "error", title: "A service's program is missing, or can't run on the backend" },

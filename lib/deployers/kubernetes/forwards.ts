@@ -3,7 +3,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
+import { callerOf } from "../../host/machine/callers.ts";
 import type { BoundNode } from "../../model/backend/binding.ts";
+import { REFUSALS } from "../../model/chain/http/refusal.ts";
 import type { KubeApi } from "./client/api.ts";
 import { NodeProxy } from "./node-proxy.ts";
 import { POD_PORTS } from "./objects.ts";
@@ -41,9 +43,12 @@ export class Forwards {
 
   async #pass(pod: string, port: number, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = "GET", url: path = "" } = request;
-    // Reject path traversal: any local user can connect here, and must reach nothing in the cluster except this node.
+    // Reject path traversal: any local user can read here, and must reach nothing in the cluster except this node.
     const steps = decodeURIComponent(path.replace(/[?#].*/, "")).split(/[/\\]/);
     if (!path.startsWith("/") || steps.includes("..")) return void response.writeHead(400).end();
+    if (method !== "GET" && (await callerOf(request.socket)) !== "owner") {
+      return void response.writeHead(REFUSALS.stranger.status).end(REFUSALS.stranger.text());
+    }
     const left = new AbortController();
     response.once("close", () => response.writableFinished || left.abort());
     const headers = Object.fromEntries(

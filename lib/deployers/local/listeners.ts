@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
 import { systemCode } from "../../core/errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
+import { openSockets, tableAddress } from "../../host/machine/socket-table.ts";
 import type { Address } from "../../model/backend/binding.ts";
 
 /**
@@ -59,38 +60,12 @@ export async function firstTaken(addresses: readonly Address[]): Promise<Address
   return trials.find((taken) => taken !== null) ?? null;
 }
 
-/** TCP_LISTEN in linux/tcp_states.h, in the format of /proc/net/tcp. */
-const LISTEN = "0A";
-
-interface ListenerRow {
-  /** IPv4 literal; `0.0.0.0` for a wildcard of either family. */
-  readonly host: string;
-  readonly port: number;
-  readonly inode: string;
-}
-
-/** Lists all listening TCP sockets of the kernel; none on systems without /proc. */
-function listeners(): ListenerRow[] {
-  return ["/proc/net/tcp", "/proc/net/tcp6"].flatMap((table) =>
-    readLines(table)
-      .slice(1)
-      .flatMap((line) => {
-        const [, local = "", , state, , , , , , inode = ""] = line.trim().split(/\s+/);
-        if (state !== LISTEN) return [];
-        const [hexHost = "", hexPort = ""] = local.split(":");
-        return [{ host: literal(hexHost), port: Number.parseInt(hexPort, 16), inode }];
-      }),
+/** Returns the inodes of the sockets that listen on one of these addresses; none on systems without /proc. */
+function listenersAt(...addresses: readonly Address[]): string[] {
+  const wanted = addresses.map(tableAddress);
+  return openSockets("tcp").flatMap(({ local, isListening, inode }) =>
+    isListening && wanted.includes(local) ? [inode] : [],
   );
-}
-
-/**
- * Converts an address in /proc/net/tcp or tcp6 to an IPv4 literal. The kernel prints the network-order bytes as a
- * little-endian word.
- */
-function literal(hex: string): string {
-  const word = hex.slice(-8);
-  const bytes = [6, 4, 2, 0].map((at) => Number.parseInt(word.slice(at, at + 2), 16));
-  return bytes.join(".");
 }
 
 /**
@@ -99,16 +74,12 @@ function literal(hex: string): string {
  */
 export async function isListening(address: Address, hasProc = process.platform === "linux"): Promise<boolean> {
   if (!hasProc) return (await firstTaken([address])) !== null;
-  return listeners().some((row) => row.host === address.host && row.port === address.port);
+  return listenersAt(address).length > 0;
 }
 
 /** Describes the process that uses this address, as in `pid 4711 (nginx)`. Returns null if it can't be found. */
 export function holderOf(address: Address): string | null {
-  const inodes = new Set(
-    listeners()
-      .filter((row) => row.port === address.port && (row.host === address.host || row.host === "0.0.0.0"))
-      .map((row) => `socket:[${row.inode}]`),
-  );
+  const inodes = new Set(listenersAt(address, { ...address, host: "0.0.0.0" }).map((inode) => `socket:[${inode}]`));
   if (inodes.size === 0) return null;
   for (const pid of readNames("/proc")) {
     if (!/^\d+$/.test(pid)) continue;

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import type { Clock } from "../../core/clock.ts";
 import { type CodedError, must } from "../../core/errors.ts";
 import { sweepProcesses } from "../../host/processes/processes.ts";
@@ -6,6 +7,7 @@ import { type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import { CAPABILITIES, type Capability, NODE_CONDITIONS } from "../../model/backend/capability.ts";
 import type { DeployContext, Deployer, Deployment, Leftover } from "../../model/backend/deployer.ts";
 import type { Transport } from "../../model/node/node-client.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
 import { deliverFiles } from "../managed/deliver.ts";
@@ -31,7 +33,7 @@ const IS_LINUX = process.platform === "linux";
 const LOCK_NAME = "hold on the run's addresses";
 
 export interface LocalDeployerOptions {
-  readonly openTransport: (node: BoundNode, clock: Clock) => Transport;
+  readonly openTransport: (node: BoundNode, clock: Clock, token?: string) => Transport;
   /** Returns the addresses to try, in order. The default is this system's loopback addresses. */
   readonly candidates?: (runId: string, names: readonly string[]) => Iterable<Candidate>;
 }
@@ -86,8 +88,9 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
 
     async deploy(bound, signal) {
       const delivered = await deliverFiles(context, bound, signal);
-      const nodes = delivered.map((node) => ({ ...node, driver: new ProcessDriver(context, node) }));
-      const openTransport = (node: BoundNode) => options.openTransport(node, context.clock);
+      const token = nodeKindHas(context.nodeKind.name, "isEmbedded") ? randomUUID() : undefined;
+      const nodes = delivered.map((node) => ({ ...node, driver: new ProcessDriver(context, node, token) }));
+      const openTransport = (node: BoundNode) => options.openTransport(node, context.clock, token);
       const joinPeer = (name: string, until: AbortSignal) => {
         peer ??= new PeerProcess(context, lost.resolve);
         const rules = must(context.nodeKind.chain?.peer?.(context.plan), "the rules of the test peer");

@@ -12,6 +12,7 @@ import { type DeployContext } from "../../model/backend/deployer.ts";
 import type { Exit, SpawnedProcess, SpawnSpec } from "../../model/backend/spawner.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import { cutWarning } from "../../model/logs/log-limit.ts";
+import { OWNER_TOKEN } from "../../model/node/owner-token.ts";
 import type { StartSettings } from "../../model/node/start-settings.ts";
 import { isService } from "../../model/service.ts";
 import { observationOf } from "../cluster.ts";
@@ -31,11 +32,14 @@ const DURABLE = ".durable-state";
 /** Controls a node that runs as a local process. */
 export class ProcessDriver implements NodeDriver {
   readonly #context: DeployContext;
+  readonly #token: string | undefined;
   #node: DeliveredNode;
   #process: SpawnedProcess | null = null;
   #disk: DiskCondition = "sound";
 
-  constructor(context: DeployContext, node: DeliveredNode) {
+  /** @param token the {@link OWNER_TOKEN} of an embedded node */
+  constructor(context: DeployContext, node: DeliveredNode, token: string | undefined) {
+    this.#token = token;
     this.#context = context;
     this.#node = node;
   }
@@ -146,7 +150,8 @@ export class ProcessDriver implements NodeDriver {
   /** Computed for each start, because the executable may have been replaced. @throws CodedError NR-HOST-REPLACED */
   #spec(): SpawnSpec {
     const { name } = this.#node.bound;
-    const { program, args, env, takesInput } = this.#node.rendered;
+    const { program, args, env: own, takesInput } = this.#node.rendered;
+    const env = program === "self" && this.#token ? { ...own, [OWNER_TOKEN.variable]: this.#token } : own;
     const command = program === "self" ? selfCommand(args) : { command: program.path, args };
     const logFile = nodeLog(this.#context.folder, name);
     const spec = { name, ...command, cwd: this.#node.home, env, logFile, ...(takesInput && { takesInput }) };

@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Address } from "../../model/backend/binding.ts";
+import { callerOf } from "../machine/callers.ts";
 import type { Line } from "./line.ts";
 import { Side } from "./side.ts";
 
@@ -61,7 +62,10 @@ export class Gate {
     const find = () => line("in");
     this.#finders.add(find);
     caller.once("close", () => this.#finders.delete(find));
+    // The program behind the proxy would take every caller for this process's user.
+    const who = callerOf(caller).catch(() => "stranger");
     await (await line("in")?.send(NO_DATA))?.arrived;
+    if ((await who) === "stranger") return void caller.destroy();
     if (!this.#server.listening) return;
     // Connect from the caller's own loopback address. For 127.0.0.1 that is unnecessary, because it is the default.
     const own = /^127\.(?!0\.0\.1$)/.test(from.host) && { localAddress: from.host };

@@ -1,13 +1,12 @@
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
 import type { Address } from "../../model/backend/binding.ts";
 import { attempt } from "../files/attempt.ts";
+import { openSockets, tableAddress } from "../machine/socket-table.ts";
 import { systemClock } from "../machine/system-clock.ts";
 import { processesOf } from "../processes/processes.ts";
 
 /** These errors occur if a process has exited or belongs to another user, or if the system has no /proc. */
 const UNREADABLE = ["ENOENT", "ESRCH", "EACCES", "EPERM"];
-/** The inode that /proc/net shows for a connection that its process has closed. */
-const CLOSED = "0";
 
 /** How long a scan of /proc is cached, in ms. A scan takes milliseconds, and connections come in bursts. */
 const FRESH_MS = 500;
@@ -25,53 +24,37 @@ export class PortOwners {
   }
 
   ofUdpPort(from: Address): Owner {
-    return this.#find([from, { ...from, host: "0.0.0.0" }].map((one) => `udp ${inProc(one)}`));
+    return this.#find([from, { ...from, host: "0.0.0.0" }].map((one) => `udp ${tableAddress(one)}`));
   }
 
   ofConnection(from: Address, to: Address): Owner {
-    return this.#find([`tcp ${inProc(from)} ${inProc(to)}`]);
+    return this.#find([`tcp ${tableAddress(from)} ${tableAddress(to)}`]);
   }
 
   #find(keys: readonly string[]): Owner {
     const look = () => keys.map((key) => this.#reading?.owners.get(key)).find((owner) => owner !== undefined);
     const isFresh = this.#reading && systemClock.now() - this.#reading.at < FRESH_MS;
     if (isFresh && look() !== undefined) return look();
-    const open = openSockets();
+    const open = keyedSockets();
     if (!open.some(([key]) => keys.includes(key))) return undefined;
     this.#reading = { owners: this.#read(open), at: systemClock.now() };
     return look();
   }
 
-  #read(open: ReturnType<typeof openSockets>): Map<string, string | null> {
+  #read(open: ReturnType<typeof keyedSockets>): Map<string, string | null> {
     // List the sockets again, so that one that has closed meanwhile isn't attributed to a process outside the run.
     const before = new Set(open.map(([, inode]) => inode));
     const holders = holdersIn(this.#runId);
-    const lasting = openSockets().filter(([, inode]) => before.has(inode) || holders.has(inode));
+    const lasting = keyedSockets().filter(([, inode]) => before.has(inode) || holders.has(inode));
     return new Map(lasting.map(([key, inode]) => [key, holders.get(inode) ?? null]));
   }
 }
 
-/** Formats an IPv4 address as /proc/net does. In the IPv6 table, this text is the end of a longer address. */
-function inProc({ host, port }: Address): string {
-  const bytes = Buffer.from(host.split(".").map(Number)).reverse();
-  return `${bytes.toString("hex")}:${port.toString(16).padStart(4, "0")}`.toUpperCase();
-}
-
-/** The length of an address as `inProc` writes it. */
-const ADDRESS_LENGTH = 13;
-
-function openSockets(): (readonly [key: string, inode: string])[] {
-  return ["tcp", "udp"].flatMap((protocol) =>
-    [protocol, `${protocol}6`].flatMap((table) => {
-      const text = attempt(() => readFileSync(`/proc/net/${table}`, "latin1"), UNREADABLE) ?? "";
-      return text.split("\n").flatMap((row) => {
-        const fields = row.trim().split(/\s+/);
-        const addresses = fields.slice(1, protocol === "tcp" ? 3 : 2).map((one) => one.slice(-ADDRESS_LENGTH));
-        const inode = fields[9] ?? CLOSED;
-        return inode === CLOSED ? [] : [[[protocol, ...addresses].join(" "), inode] as const];
-      });
-    }),
-  );
+function keyedSockets(): (readonly [key: string, inode: string])[] {
+  return [
+    ...openSockets("tcp").map(({ local, remote, inode }) => [`tcp ${local} ${remote}`, inode] as const),
+    ...openSockets("udp").map(({ local, inode }) => [`udp ${local}`, inode] as const),
+  ];
 }
 
 /** Returns the nodes of a run by the inodes of their sockets. */

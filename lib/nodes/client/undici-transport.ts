@@ -6,25 +6,27 @@ import { Interruptions } from "../../core/interruptions.ts";
 import { withDeadline } from "../../core/wait.ts";
 import type { BoundNode } from "../../model/backend/binding.ts";
 import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node/node-client.ts";
+import { OWNER_TOKEN } from "../../model/node/owner-token.ts";
 import { Deadlines, Exchange, type ExchangeOwner } from "./exchange.ts";
 
 /** The maximum number of sockets per node port. Further requests are queued. */
 const CONNECTIONS = 32;
 /** Shorter than the node's idle timeout of 75 s, so that the client closes idle connections first. */
 const KEEP_ALIVE_MS = 60_000;
-const JSON_BODY = { "content-type": "application/json" };
 
 /** Error codes of a stale keep-alive socket. The node may not have received the request. */
 const BROKEN = new Set(["UND_ERR_SOCKET", "ECONNRESET", "EPIPE"]);
 
-/** Creates an HTTP transport with keep-alive connections. */
-export function createUndiciTransport(node: BoundNode, clock: Clock): Transport {
-  return new UndiciTransport(node, clock);
+/** Creates an HTTP transport with keep-alive connections. @param token the {@link OWNER_TOKEN} of an embedded node */
+export function createUndiciTransport(node: BoundNode, clock: Clock, token?: string): Transport {
+  return new UndiciTransport(node, clock, token);
 }
 
 class UndiciTransport implements Transport, ExchangeOwner {
   readonly #node: BoundNode;
   readonly #clock: Clock;
+  /** The headers of a request with a body. */
+  readonly #headers: Readonly<Record<string, string>>;
   readonly #deadlines: Deadlines;
   readonly #interruptions = new Interruptions();
   readonly #origins: Readonly<Record<NodeRequest["server"], string>>;
@@ -35,7 +37,8 @@ class UndiciTransport implements Transport, ExchangeOwner {
   /** The latest response, which error messages mention. */
   #last: { status: number; method: string; path: string; at: number } | null = null;
 
-  constructor(node: BoundNode, clock: Clock) {
+  constructor(node: BoundNode, clock: Clock, token: string | undefined) {
+    this.#headers = { "content-type": "application/json", ...(token && { [OWNER_TOKEN.header]: token }) };
     this.#node = node;
     this.#clock = clock;
     this.#deadlines = new Deadlines(clock);
@@ -71,7 +74,7 @@ class UndiciTransport implements Transport, ExchangeOwner {
     // Streams use a separate connection pool without a size limit, so that they can't use up the connections of other
     // requests.
     const pool = (this.#streams[server] ??= new Pool(this.#origins[server], { headersTimeout: 0, bodyTimeout: 0 }));
-    const headers = body === null ? null : JSON_BODY;
+    const headers = body === null ? null : this.#headers;
     try {
       const answer = await withDeadline(limit, (inner) => pool.request({ method, path, body, headers, signal: inner }));
       return { status: answer.statusCode, chunks: textOf(answer.body) };
@@ -112,7 +115,7 @@ class UndiciTransport implements Transport, ExchangeOwner {
   #dispatch(exchange: Exchange): void {
     const { server, method, body } = exchange.request;
     const path = this.#prefixes[server] + exchange.request.path;
-    const request = body === undefined ? { method, path } : { method, path, body, headers: JSON_BODY };
+    const request = body === undefined ? { method, path } : { method, path, body, headers: this.#headers };
     this.#pools[server].dispatch(request, exchange);
   }
 

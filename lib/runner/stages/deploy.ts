@@ -12,6 +12,7 @@ import { bootstrapMs } from "../../model/node/chain-definition.ts";
 import { genesisOf } from "../../model/node/node-kind.ts";
 import type { BoundNodes, MetricsUrlOf, PreparedNodes } from "../../model/node/node-program.ts";
 import { hasSteps } from "../../model/steps.ts";
+import { nodeKindHas, runsIn } from "../../model/traits.ts";
 import { needsOf } from "../../plan/checks/capabilities.ts";
 import { pollUnitMs } from "../../plan/clock.ts";
 import { ClusterFeed, feedIntervalMs } from "../feed/block-feed.ts";
@@ -24,6 +25,7 @@ import type { Network, Run } from "../run.ts";
 import { openWithServices } from "../services/deployment.ts";
 import { type Origin, openOrigin } from "../snapshots/origin.ts";
 import { makeWallets, walletsOf } from "../wallets.ts";
+import { watchStrangers } from "../watch-strangers.ts";
 
 /** Starts all nodes, and follows them until the network is taken down. */
 export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
@@ -41,6 +43,11 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   teardown.background("the dialling of lost peers", (over) =>
     keepConnected(cluster, nodes, { clock: run.clock, events: run.recorder, isFast: plan.clock === "fast" }, over),
   );
+  if (mayHaveStrangers(run)) {
+    teardown.background("the watch for other users", (over) =>
+      watchStrangers(nodes.binding.nodes, over).catch((thrown: unknown) => run.broken.abort(thrown)),
+    );
+  }
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
   const wallets = found?.wallets ?? ownWallets();
   const leftDown = new Set(plan.topology.startedBySteps ? plan.topology.nodes.map(({ name }) => name) : []);
@@ -58,6 +65,15 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
     health,
     wallets,
   };
+}
+
+/**
+ * Returns true if other users could change the run's verdict through real nodes that it has started. The forwards to
+ * pods refuse them, and a network that only stays up for its user has no verdict to protect.
+ */
+function mayHaveStrangers({ deployer, keep, nodeKind, plan }: Run): boolean {
+  const isReachable = nodeKindHas(nodeKind.name, "isReal") && !runsIn(plan.deployer, "pods");
+  return isReachable && !deployer.attaches && keep !== "on-success";
 }
 
 /**

@@ -9,10 +9,13 @@ const LEAST_OFFSET_MS = 900;
 
 /** Sets the node's clock by its time server. Only asks servers that are given as an IPv4 address. */
 export function followTimeServer({ time }: UserConfig, rules: Rules): void {
-  const { server, update_interval } = (time["backend"] ?? {}) as Record<string, unknown>;
+  const { server, update_interval, client = {} } = (time["backend"] ?? {}) as Record<string, unknown>;
   const [, host, port] = /^([\d.]+):(\d+)$/.exec(String(server)) ?? [];
   if (!host) return;
-  const socket = createSocket("udp4").on("error", () => {});
+  const { listening_interface: own = "0.0.0.0" } = client as Record<string, string>;
+  const socket = createSocket("udp4")
+    .on("error", () => {})
+    .bind(0, own);
   socket.on("message", (reply) => {
     if (reply.length < 48) return;
     const told = (at: number) =>

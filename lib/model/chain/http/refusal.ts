@@ -10,6 +10,8 @@ export const REFUSALS = {
   badJson: { status: 400, text: (detail: string) => `Failed to parse the request body as JSON: ${detail}` },
   badQuery: { status: 400, text: (detail: string) => `Failed to deserialize query string: ${detail}` },
   badPath: { status: 400, text: (detail: string) => `Invalid URL: ${detail}` },
+  /** Another user of the machine sent a request other than GET. The real node has no such refusal. */
+  stranger: { status: 403, text: () => "Forbidden: other users than the node's owner may only send GET requests" },
   /** There is no route with this path for the node's role and port. */
   noRoute: { status: 404, text: (path: string) => `Not Found: ${path}` },
   /** The node doesn't track the balance of this key. */

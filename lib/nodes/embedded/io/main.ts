@@ -1,5 +1,6 @@
 import { CodedError, crashText } from "../../../core/errors.ts";
 import { placeCarried } from "../../../host/docker/containers/carried-files.ts";
+import { OWNER_TOKEN } from "../../../model/node/owner-token.ts";
 import { loadConfig } from "./config.ts";
 import { serveNode } from "./node.ts";
 
@@ -37,7 +38,7 @@ export async function runNode({ args, env, folder, output, errors, terminate }: 
   try {
     placeCarried(env, folder);
     const config = await loadConfig(configPath(args));
-    await serveNode(config, (text) => output.write(text), terminate);
+    await serveNode(config, (text) => output.write(text), terminate, env[OWNER_TOKEN.variable]);
     return NODE_EXIT.ended;
   } catch (error) {
     if (!(error instanceof CodedError)) {

@@ -31,6 +31,7 @@ export async function serveNode(
   config: NodeConfig,
   print: (line: string) => void,
   terminate: AbortSignal,
+  token?: string,
 ): Promise<void> {
   await using teardown = new DisposalStack();
   const log = createLog(config.logLevel, wallNow, print);
@@ -114,6 +115,7 @@ export async function serveNode(
       name,
       http,
       port,
+      token,
       dispatch: new Dispatch({ role, port: api, handlers, clock, timeoutMs: http.timeoutMs }),
       clock,
       onAnswered: (status) => answered.set(status, (answered.get(status) ?? 0) + 1),

@@ -2,8 +2,10 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Clock } from "../../../../core/clock.ts";
 import { errorText, systemCode } from "../../../../core/errors.ts";
+import { callerOf } from "../../../../host/machine/callers.ts";
 import { HttpRefusal, REFUSALS, refuse } from "../../../../model/chain/http/refusal.ts";
 import { type Lines, TEXT_TYPE } from "../../../../model/chain/http/route.ts";
+import { OWNER_TOKEN } from "../../../../model/node/owner-token.ts";
 import type { NodeConfig } from "../config.ts";
 import { listen } from "../listen.ts";
 import { type ApiAnswer, type Dispatch, encodeAnswer } from "./dispatch.ts";
@@ -14,6 +16,8 @@ interface HttpServerOptions {
   readonly http: NodeConfig["http"];
   /** One of the two ports in `http`. */
   readonly port: number;
+  /** The token that identifies the node's runner, if the node has one. */
+  readonly token: string | undefined;
   readonly dispatch: Dispatch;
   readonly clock: Clock;
   /** Called for each response, to update the node's metrics. */
@@ -36,16 +40,21 @@ const KEEP_ALIVE_MS = 75_000;
  * @throws CodedError NR-NODE-PORT if the address isn't available
  */
 export async function serveHttp(options: HttpServerOptions): Promise<() => Promise<void>> {
-  const { http, dispatch, onAnswered, onError } = options;
+  const { http, token, dispatch, onAnswered, onError } = options;
+  // In a container or pod, the callers are on other networks, so their users are unknown.
+  const knowsCallers = http.host.startsWith("127.");
   const rateLimit = http.rateLimit && createRateLimit(http.rateLimit, options.clock);
 
   /** Returns null if the client disconnected before its request was complete. */
   async function answerTo(request: IncomingMessage): Promise<ApiAnswer | null> {
     const { method = "", url: target = "", headers, socket } = request;
     try {
+      // Anybody may read, because a Prometheus runs as a user of its own.
+      const isOpen = !knowsCallers || method === "GET" || (token && headers[OWNER_TOKEN.header] === token);
       const wait = rateLimit?.(socket.remoteAddress ?? "") ?? 0;
       const body = await readBody(request, http.maxBodyBytes);
       if (body === "disconnected") return null;
+      if (!isOpen && (await callerOf(socket)) !== "owner") throw refuse("stranger");
       if (wait > 0) throw refuse("tooMany", String(wait));
       if (body === "too-large") throw refuse("tooLarge");
       const handled = await dispatch.handle({
