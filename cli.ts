@@ -59,6 +59,15 @@ const ENTRY_POINTS: Readonly<Record<string, EntryPoint>> = {
     const { runLinkRelay } = await import("./lib/host/relay/main.ts");
     return runLinkRelay(process.cwd(), process.env, termination(), print);
   },
+  async "tunnel-ports"() {
+    const { runNearEnd } = await import("./lib/host/docker/tunnel/near-end.ts");
+    return runNearEnd({ folder: process.cwd(), env: process.env, terminate: termination(), say: print });
+  },
+  async "tunnel-end"() {
+    const { runFarEnd } = await import("./lib/host/docker/tunnel/far-end.ts");
+    await runFarEnd(process.stdin, process.stdout, termination());
+    return 0;
+  },
   async "test-peer"() {
     const { runTestPeer } = await import("./lib/nodes/peer/main.ts");
     return runTestPeer({ folder: process.cwd(), env: process.env, terminate: termination(), say: print });

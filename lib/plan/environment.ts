@@ -211,7 +211,8 @@ const VARIABLES = {
   },
   composeHost: {
     name: "COMPOSE_RUNNER_HOST",
-    meaning: "host of the ports that containers publish (default: 127.0.0.1, or the host in DOCKER_HOST)",
+    meaning:
+      "host at which to reach the containers' ports, which then listen on all addresses of the engine's machine (default: loopback only)",
     form: "an address or a host name",
     parse: (text: string) => (/^[\w.:-]+$/.test(text) ? text : undefined),
   },

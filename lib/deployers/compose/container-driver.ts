@@ -4,6 +4,7 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import type { ContainerExit, NodeContainer, StartedContainer } from "../../host/docker/containers/container.ts";
 import { publishedPorts } from "../../host/docker/containers/container-settings.ts";
 import { fetchState, putState } from "../../host/docker/containers/container-state.ts";
+import { isLocalSocket } from "../../host/docker/engine/address.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import { recordInInventory, shortId } from "../../host/docker/runs/things.ts";
 import type { BoundNode } from "../../model/backend/binding.ts";
@@ -108,7 +109,7 @@ export class ContainerDriver implements NodeDriver {
   /** Checks only local ports. A remote engine reports a port conflict when the container starts. */
   async checkAddresses(): Promise<void> {
     const { bound, engine } = this.#options;
-    if (!engine.address.url.startsWith("unix://")) return;
+    if (!isLocalSocket(engine.address)) return;
     const ports = publishedPorts(bound).map(({ hostIp: host, hostPort: port }) => ({ host, port }));
     await untilPortsFree(this.#options, async () => {
       const taken = await firstTaken(ports);

@@ -1,4 +1,5 @@
 import type { ContainerSpec } from "../../host/docker/containers/container-settings.ts";
+import { type BoundNode, boundNode } from "../../model/backend/binding.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
 import { cutWarning } from "../../model/logs/log-limit.ts";
 import type { BoundNodes } from "../../model/node/node-program.ts";
@@ -18,18 +19,24 @@ const READABLE = 0o644;
  */
 export async function deliver(
   context: DeployContext,
-  place: { readonly imageOf: ImageOf; readonly nodes: BoundNodes; readonly networks: ContainerSpec["networks"] },
+  place: {
+    readonly imageOf: ImageOf;
+    readonly nodes: BoundNodes;
+    /** The nodes with the ports that the engine publishes. The runner may reach them at the ports of a tunnel. */
+    readonly published: readonly BoundNode[];
+    readonly networks: ContainerSpec["networks"];
+  },
   signal: AbortSignal,
 ): Promise<(DeliveredNode & { readonly spec: ContainerSpec })[]> {
   const { runId, plan, folder, events } = context;
-  const { imageOf, nodes, networks } = place;
+  const { imageOf, nodes, published, networks } = place;
   const delivered = await deliverFiles(context, nodes, signal, READABLE);
   return await Promise.all(
     delivered.map(async (node) => {
       const { bound, rendered } = node;
       const spec = {
         runId,
-        bound,
+        bound: boundNode({ nodes: published }, bound.name),
         networks,
         ...(await containerProgram(imageOf, rendered)),
         files: rendered.files,

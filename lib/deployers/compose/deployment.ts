@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { CodedError, must } from "../../core/errors.ts";
 import { NodeContainer } from "../../host/docker/containers/container.ts";
-import { engineAddress, recordEngine } from "../../host/docker/engine/address.ts";
+import { engineAddress, isLocalSocket, recordEngine } from "../../host/docker/engine/address.ts";
 import { connectEngine, type Engine } from "../../host/docker/engine/engine.ts";
 import { logsArguments } from "../../host/docker/logs/kept-logs.ts";
 import { watchRemovals } from "../../host/docker/runs/removals.ts";
@@ -29,6 +29,7 @@ import { buildImages, type ImageOf, nodeImages } from "./node-images.ts";
 import { RELAYED } from "./relayed.ts";
 import { type Reservation, reserveNetworks } from "./reserve.ts";
 import { checkTools, RunLinks } from "./run-links.ts";
+import { Tunnel } from "./tunnel.ts";
 
 /** Delay from the reservation to slot 0, on top of the time that the containers need to start. */
 const CHAIN_START_AFTER_MS = 1_000;
@@ -54,6 +55,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
   const isRelayed = relays?.links ?? false;
   let engine: Engine | undefined;
   let reserved: Reserved | undefined;
+  let tunnel: Tunnel | undefined;
   let cluster: ManagedCluster | undefined;
   let containers: readonly { readonly node: string; readonly container: NodeContainer }[] = [];
   let stopWatching = () => {};
@@ -84,9 +86,12 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
     if (networks.status === "rejected") throw networks.reason;
     if (images.status === "rejected") throw images.reason;
     reserved = { engine, imageOf, ...networks.value };
-    const nodes = (await relays?.open(reserved.nodes, gatewayOf(reserved.subnets.peers), signal)) ?? [
-      ...reserved.nodes,
-    ];
+    let nodes = [...reserved.nodes];
+    if (run.host === undefined && !isLocalSocket(engine.address)) {
+      tunnel = new Tunnel(context, sweepEnvironment(env), lost.resolve);
+      nodes = await tunnel.open(engine, (await imageOf("self")).image, nodes, signal);
+    }
+    if (relays) nodes = await relays.open(nodes, gatewayOf(reserved.subnets.peers), signal);
     const chainStartMs = chainStartAfter(CHAIN_START_AFTER_MS + nodes.length * START_MS, nodeKind, plan);
     return { runId, chainStartMs, nodes };
   };
@@ -104,8 +109,8 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
 
     async deploy(access, signal) {
       const { binding } = access;
-      const { engine, imageOf, subnets, ...networks } = must(reserved, "the reservation");
-      const delivered = await deliver(context, { imageOf, nodes: access, networks }, signal);
+      const { engine, imageOf, subnets, nodes: published, ...networks } = must(reserved, "the reservation");
+      const delivered = await deliver(context, { imageOf, nodes: access, published, networks }, signal);
       // Don't write a compose file if relays forward the nodes' traffic: the nodes know only the relays' addresses,
       // which are gone after the run.
       if (!isRelayed) {
@@ -169,6 +174,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
       const nodes = cluster?.members() ?? [];
       for (const node of nodes) node.expectEnd();
       const inFlight = Promise.allSettled([reserving, ...nodes.map((node) => node.idle())]);
+      await tunnel?.remove();
       const left = await sweepRun(context, engine, inFlight, signal);
       await relays?.remove();
       await Promise.all(nodes.map((node) => node.endNoticed(NOTICE_MS)));
@@ -225,7 +231,7 @@ async function sweepRun(
 export interface ComposeDeployerOptions {
   /** The environment, whose DOCKER_* variables select the engine. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Returns the host for published ports if it isn't the engine's, as when the runner itself is in a container. */
+  /** Returns the host for published ports if the user has named one, as when the runner itself is in a container. */
   readonly host?: () => string | undefined;
   readonly openTransport: (node: BoundNode) => Transport;
 }

@@ -1,6 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
+import { isLocalSocket } from "../../host/docker/engine/address.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
-import { publishedHost } from "../../host/docker/engine/ssh.ts";
 import { networkLabels, projectOf } from "../../host/docker/runs/labels.ts";
 import { recordInInventory } from "../../host/docker/runs/things.ts";
 import type { BoundNode } from "../../model/backend/binding.ts";
@@ -21,7 +21,7 @@ interface ReservingRun {
   readonly runId: string;
   readonly names: readonly string[];
   readonly inventory: Pick<Inventory, "add">;
-  /** The host for published ports, if it isn't the engine's. */
+  /** The host for published ports, if the user has named one. */
   readonly host?: string | undefined;
   /**
    * True if relays forward the traffic between nodes. Nodes then can't reach each other directly, so no packet can
@@ -36,8 +36,8 @@ interface ReservingRun {
  * @throws CodedError NR-DOCKER-SUBNET if every set is taken, and other NR-DOCKER-*
  */
 export async function reserveNetworks(engine: Engine, run: ReservingRun, signal: AbortSignal): Promise<Reservation> {
-  const host = run.host ?? (await publishedHost(engine.address));
-  const isHere = engine.address.url.startsWith("unix://") && run.host === undefined;
+  const host = run.host ?? "127.0.0.1";
+  const isHere = isLocalSocket(engine.address) && run.host === undefined;
   let tried = 0;
   let last = "";
   for (const candidate of candidatesOf(run.runId, run.names, host)) {

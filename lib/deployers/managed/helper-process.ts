@@ -22,6 +22,7 @@ interface NamedHelper extends Helper {
   /** The helper's name in error messages. */
   readonly subject: string;
   readonly code: ErrorCode;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** What a helper process needs from its run. */
@@ -64,7 +65,7 @@ export class HelperProcess {
   async start(signal: AbortSignal): Promise<void> {
     const { spawner, inventory, folder, clock } = this.#context;
     const { name, subject, command, tokenVariable, portFile, code } = this.#helper;
-    const env = { [tokenVariable]: this.#token };
+    const env = { ...this.#helper.env, [tokenVariable]: this.#token };
     const spec = { name, ...selfCommand([command]), cwd: folder, env, logFile: this.#logFile };
     const process = await spawner.spawn(
       { ...spec, role: "runner" },

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { DATA_SOURCE, dashboardFiles } from "./dashboards.ts";
 
 /** An endpoint that Prometheus scrapes. */
@@ -55,7 +56,14 @@ export function grafana(options: { readonly prometheusUrl: string; readonly host
     providers: [{ name: "nomos-run", folder: "Nomos", type: "file", options: { path: DASHBOARDS } }],
   };
   return {
-    env: { GF_SERVER_HTTP_ADDR: options.host, GF_SERVER_HTTP_PORT: String(options.port) },
+    env: {
+      GF_SERVER_HTTP_ADDR: options.host,
+      GF_SERVER_HTTP_PORT: String(options.port),
+      // The dashboards need no login, as Prometheus needs none. Only the engine's users can read the password.
+      GF_AUTH_ANONYMOUS_ENABLED: "true",
+      GF_AUTH_ANONYMOUS_ORG_ROLE: "Viewer",
+      GF_SECURITY_ADMIN_PASSWORD: randomUUID(),
+    },
     files: [
       file("/etc/grafana/provisioning/datasources/nomos-run.yaml", sources),
       file("/etc/grafana/provisioning/dashboards/nomos-run.yaml", providers),

@@ -9,6 +9,7 @@ export type ObservabilityOption =
   | "grafana"
   | "run"
   | "targets"
+  | "listen"
   | "prometheus-port"
   | "grafana-port"
   | "interval-ms";

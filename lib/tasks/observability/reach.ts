@@ -1,7 +1,7 @@
 import { release } from "node:os";
 import { CodedError } from "../../core/errors.ts";
 import { MACHINE_NAME, type ServicePlace } from "../../host/docker/containers/service.ts";
-import { engineHost } from "../../host/docker/engine/address.ts";
+import { isLocalSocket } from "../../host/docker/engine/address.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import { ifThere } from "../../host/docker/engine/errors.ts";
 import { projectOf } from "../../host/docker/runs/labels.ts";
@@ -34,20 +34,24 @@ export interface Reach {
  */
 export async function reachOf(
   engine: Engine,
-  { run, named, ports }: { run: Binding | null; named: readonly string[]; ports: readonly number[] },
+  {
+    run,
+    named,
+    ports,
+    hostIp,
+  }: { run: Binding | null; named: readonly string[]; ports: readonly number[]; hostIp: string },
 ): Promise<Reach> {
-  const host = engineHost(engine.address);
-  // With a local engine, listen on loopback only. With a remote one, the servers must be reachable from outside.
-  const hostIp = host === "127.0.0.1" ? host : "0.0.0.0";
   const nodes = run?.nodes ?? [];
+  const network = run === null ? null : await networkOf(engine, run.runId);
   if (!(await hasSeparateNetwork(engine))) {
-    const targets = nodes.map(({ name, host: own, apiPort, reach = { host: own, apiPort } }) => ({
-      node: name,
-      address: `${reach.host}:${reach.apiPort}`,
-    }));
+    // The ports of a tunnel are on this machine, but the machine of a remote engine reaches its containers directly.
+    const isDirect = network !== null && !isLocalSocket(engine.address);
+    const targets = nodes.map((node) => {
+      const { host, apiPort } = (isDirect ? node : node.reach) ?? node;
+      return { node: node.name, address: `${host}:${apiPort}` };
+    });
     return { place: { kind: "machine" }, listen: hostIp, targets: [...targets, ...named.map(asNamed)] };
   }
-  const network = run === null ? null : await networkOf(engine, run.runId);
   const unreached =
     network !== null ? undefined : nodes.find((node) => isLoopback(node.host) && node.host !== "127.0.0.1");
   if (unreached) {
@@ -75,7 +79,7 @@ async function hasSeparateNetwork(engine: Engine): Promise<boolean> {
     (docker): Promise<EngineMachine> => docker.info(),
   );
   if (machine.SecurityOptions?.some((option) => option.includes("rootless"))) return true;
-  if (!engine.address.url.startsWith("unix://")) return false;
+  if (!isLocalSocket(engine.address)) return false;
   return machine.OperatingSystem === "Docker Desktop" || machine.KernelVersion !== release();
 }
 
@@ -98,6 +102,6 @@ function throughMachine(address: string): string {
   return isLoopback(host) ? `${MACHINE_NAME}:${port}` : address;
 }
 
-function isLoopback(host: string): boolean {
+export function isLoopback(host: string): boolean {
   return host === "localhost" || host.startsWith("127.");
 }

@@ -15,7 +15,7 @@ import { nodeKindHas } from "../../model/traits.ts";
 import { isArchive } from "../option-checks.ts";
 import { grafana, prometheus } from "./configuration.ts";
 import { GRAFANA, type ObservabilityOption, PROMETHEUS } from "./names.ts";
-import { reachOf } from "./reach.ts";
+import { isLoopback, reachOf } from "./reach.ts";
 
 type Context = TaskContext<ObservabilityOption>;
 
@@ -29,17 +29,24 @@ export async function endObservability(engine: Engine, { note }: Context): Promi
 /** Starts Prometheus, and Grafana unless it is turned off. @throws CodedError NR-TASK-INPUT, NR-DOCKER-* */
 export async function beginObservability(engine: Engine, context: Context): Promise<void> {
   const { clock, signal, options, folder, note, progress } = context;
+  const host = await publishedHost(engine.address);
+  const hostIp = options.listen as string;
+  if (isLoopback(hostIp) && !isLoopback(host)) {
+    const message = `the servers would listen only on the loopback address of ${host}, which this machine can't reach`;
+    throw new CodedError("NR-TASK-INPUT", message, {
+      hint: "Run the task on that machine, and forward the ports with ssh -L. Or add listen=0.0.0.0, which opens both servers to everyone who can reach that machine.",
+    });
+  }
   const port = Number(options["prometheus-port"]);
   const grafanaPort = Number(options["grafana-port"]);
   const run = options.run === undefined ? null : await scrapedRun(resolve(folder, options.run), context);
   const named = (options.targets ?? "").split(",").filter((address) => address !== "");
   const ports = options.grafana === "none" ? [port] : [port, grafanaPort];
-  const { place, listen, targets, ...ends } = await reachOf(engine, { run, named, ports });
+  const { place, listen, targets, ...ends } = await reachOf(engine, { run, named, ports, hostIp });
   const images = {
     prometheus: await imageOf(engine, options.prometheus as string, context),
     grafana: options.grafana === "none" ? null : await imageOf(engine, options.grafana as string, context),
   };
-  const host = await publishedHost(engine.address);
   const start = async (service: Service) => {
     progress(`starting ${service.name}`);
     await startService(engine, { ...service, ...ends }, { clock, signal });

@@ -36,6 +36,11 @@ export const setupObservability = task<ObservabilityOption>("setup-observability
         return wrong === undefined ? undefined : `contains ${JSON.stringify(wrong)}, which is not HOST:PORT`;
       },
     },
+    listen: {
+      summary: "127.0.0.1, or 0.0.0.0 to open both servers to everyone who can reach the engine's machine",
+      default: "127.0.0.1",
+      check: matching(/^(127\.0\.0\.1|0\.0\.0\.0)$/, "must be 127.0.0.1 or 0.0.0.0"),
+    },
     "prometheus-port": { summary: "port of Prometheus", default: "9090", check: checkPort },
     "grafana-port": { summary: "port of Grafana", default: "3000", check: checkPort },
     "interval-ms": {

@@ -11,6 +11,7 @@ import { METRIC_NAMES } from "../../../lib/nodes/embedded/kind.ts";
 import { dashboardFiles } from "../../../lib/tasks/observability/dashboards.ts";
 import { runProgram } from "../../process/tasks/support/program.ts";
 import { freePort } from "../../support/free-port.ts";
+import { assertLoopback, listeners } from "../../support/listening.ts";
 import { THOROUGH } from "../../support/marks.ts";
 import { nomosRun, scenario, scratch } from "../../support/program.ts";
 import { imageOf, noPrometheus, prometheusImage, serverImage } from "./observability-images.ts";
@@ -116,6 +117,13 @@ test("setup-observability puts the data source and dashboards where Grafana expe
     const args = docker("inspect", "-f", "{{json .Args}}", "nomos-run-prometheus");
     assert.match(args, /"--web\.enable-otlp-receiver"/, "the flag of version 3 and newer");
     assert.doesNotMatch(args, /enable-feature/);
+    assert.match(docker("inspect", "-f", "{{json .Config.Env}}", "nomos-run-grafana"), /ADMIN_PASSWORD=[\w-]{36}"/);
+    const sockets = (await listeners()).map(({ socket }) => socket);
+    assertLoopback(
+      sockets.filter((socket) => socket.endsWith(`:${grafanaPort}`)),
+      1,
+    );
+    assert.match(args, /"--web\.listen-address=127\.0\.0\.1:/);
     const file = (path: string) =>
       execFileSync("sh", ["-c", `docker cp nomos-run-grafana:${path} - | tar xO`], { encoding: "utf8" });
     const { datasources } = JSON.parse(file("/etc/grafana/provisioning/datasources/nomos-run.yaml"));
@@ -166,6 +174,7 @@ test("setup-observability explains why a server can't start, and leaves no conta
       /NR-TASK-OPTION: task setup-observability can't use targets "a": it contains "a", which is not HOST:PORT/,
     ],
     [["prometheus-port=70000"], /NR-TASK-OPTION: .*prometheus-port "70000": it must be a port from 1/],
+    [["listen=all"], /NR-TASK-OPTION: .*listen "all": it must be 127\.0\.0\.1 or 0\.0\.0\.0/],
     [["interval-ms=0"], /NR-TASK-OPTION: .*interval-ms "0": it must be a number of milliseconds/],
     [["action=restart"], /NR-TASK-OPTION: .*action "restart": it must be up or down/],
     [["prometheus=A B"], /NR-TASK-OPTION: .*prometheus "A B": it is not an image name/],

@@ -23,7 +23,7 @@ export const UNPRIVILEGED = {
 /** Returns a node's published ports; none if the runner uses the same address as the node's peers. */
 export function publishedPorts({ apiPort, testingPort, reach }: BoundNode) {
   if (!reach) return [];
-  // A remote engine must publish the port on all interfaces.
+  // Only a user who names another host opens the ports to other machines.
   const hostIp = ["127.0.0.1", "localhost"].includes(reach.host) ? "127.0.0.1" : "0.0.0.0";
   return [
     { containerPort: apiPort, hostIp, hostPort: reach.apiPort },

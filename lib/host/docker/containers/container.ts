@@ -18,6 +18,7 @@ import { NodeLog } from "../logs/node-log.ts";
 import { framesOf } from "../logs/output.ts";
 import { projectOf } from "../runs/labels.ts";
 import { identityOf, inspectContainer } from "../runs/things.ts";
+import { attachTo } from "./attach.ts";
 import { carrying } from "./carried-files.ts";
 import { type ContainerSpec, containerOptions } from "./container-settings.ts";
 import type { ContainerState } from "./container-state.ts";
@@ -158,7 +159,9 @@ export class NodeContainer {
   /** Appends text to the standard input. Returns false if the container isn't running. */
   async write(text: string): Promise<boolean> {
     if (!(await this.look())) return false;
-    this.#input ??= this.#engine.does(`open the input of ${this.name}`, (docker) => openInput(docker, this.name));
+    this.#input ??= this.#engine.does(`open the input of ${this.name}`, async (docker) =>
+      (await attachTo(docker, this.name, { stdin: true })).resume(),
+    );
     (await this.#input).write(text);
     return true;
   }
@@ -313,17 +316,4 @@ export class NodeContainer {
     const tar = homeArchive(this.#files, this.#spec.user.uid);
     await this.#engine.does(`copy files into ${this.name}`, () => this.#container.putArchive(tar, { path: "/" }));
   }
-}
-
-/** Connects to a container's standard input. The library's `attach` sends a body, which the program would read. */
-function openInput({ modem }: Docker, name: string): Promise<Duplex> {
-  const path = `/containers/${name}/attach?`;
-  const request = { path, method: "POST", options: { stream: true, stdin: true }, file: Buffer.alloc(0) };
-  return new Promise((resolve, reject) => {
-    modem.dial({ ...request, hijack: true, isStream: true, statusCodes: {} }, (error, input) => {
-      if (error) return reject(error);
-      // Ignore socket errors, because the container's exit explains why the connection broke.
-      resolve((input as Duplex).on("error", () => undefined).resume());
-    });
-  });
 }

@@ -54,6 +54,11 @@ function namedAddress(env: Environment): EngineAddress {
   return { url: `unix://${usual.find((path) => existsSync(path)) ?? usual[0]}`, from: "the default location" };
 }
 
+/** Returns true if the engine publishes ports on this machine, as one behind a local socket does. */
+export function isLocalSocket({ url }: EngineAddress): boolean {
+  return url.startsWith("unix://");
+}
+
 /** Returns the host in an engine's address; 127.0.0.1 for a local socket. */
 export function engineHost({ url }: EngineAddress): string {
   return url.startsWith("unix://") ? "127.0.0.1" : hostOf(new URL(url));

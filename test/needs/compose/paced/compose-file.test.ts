@@ -99,7 +99,12 @@ test("docker-compose can boot a finished run's network from the run's compose fi
     needs: [],
   };
   const bound = await bindAlone(await referenceKind.program.prepare({ plan, runId }), binding, context.genesis);
-  const place = { imageOf: nodeImages(engine, systemClock, runId), nodes: bound, networks: reservation };
+  const place = {
+    imageOf: nodeImages(engine, systemClock, runId),
+    nodes: bound,
+    published: binding.nodes,
+    networks: reservation,
+  };
   const delivered = await deliver(context, place, new AbortController().signal);
   // Simulate a node that was last started during a fault.
   delivered[0]?.render({ links: {}, clockOffsetMs: -HOUR_MS }, {});

@@ -9,7 +9,7 @@ import { sshServer, virtualEngine } from "../ways-to-engine.ts";
 /** Enough nodes to exceed sshd's limits for concurrent logins and for sessions per connection. */
 const NODES = 12;
 
-test(`the compose backend runs and removes ${NODES} nodes on a remote Docker Engine with a single ssh login`, async (t) => {
+test(`the compose backend runs and removes ${NODES} nodes on a remote Docker Engine with one ssh login for the runner and one for its tunnel`, async (t) => {
   const { url, env, logins } = await sshServer(t);
   // Put the test's ssh first on this process's PATH too.
   Object.assign(process.env, env);
@@ -21,7 +21,7 @@ test(`the compose backend runs and removes ${NODES} nodes on a remote Docker Eng
   assert.equal(cluster.running().filter(({ start }) => start === 2).length, 2);
   assert.deepEqual(await run.sweep(), []);
   assert.deepEqual(await run.left(), []);
-  assert.equal(logins(), 1);
+  assert.equal(logins(), 2);
 });
 
 test("a restarting node waits until Docker in a virtual machine has released its port", async (t) => {
