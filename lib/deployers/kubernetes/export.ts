@@ -12,6 +12,7 @@ import { chartOf } from "./helm-release.ts";
 import { podPrograms } from "./node-images.ts";
 import {
   boundToService,
+  closingPolicies,
   MOST_SECRET_BYTES,
   memberName,
   metadataOf,
@@ -106,7 +107,10 @@ async function manifestOf({ plan, nodeKind, prepared, genesis, clock }: Exported
   const placeholders = Object.fromEntries(bound.map(({ host, name }) => [host, name]));
   const { render } = await prepared.bind(binding, { genesis, gateway: "127.0.0.1", needs: [], ...IN_PODS });
   const programOf = podPrograms(release.settings, clock);
-  const objects = nodes.map((node) => serviceOf(release, node, nodeKind.name));
+  const objects = [
+    ...closingPolicies(release, "network.pods"),
+    ...nodes.map((node) => serviceOf(release, node, nodeKind.name)),
+  ];
   let shared: ReturnType<typeof sharedFiles> | undefined;
   for (const node of nodes) {
     const rendered = render(node);

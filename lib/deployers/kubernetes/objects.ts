@@ -2,6 +2,7 @@ import { isIP } from "node:net";
 import { gzipSync } from "node:zlib";
 import type {
   V1Container,
+  V1NetworkPolicyPeer,
   V1NetworkPolicySpec,
   V1PodSpec,
   V1PodTemplateSpec,
@@ -17,7 +18,7 @@ import type { PlannedNode, Role } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
 import { nodeKindHas } from "../../model/traits.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
-import { type KubeObject, kubeObject, POD_LABEL } from "./client/resources.ts";
+import { type KubeObject, kubeObject, PART_LABEL, POD_LABEL, type RunPart } from "./client/resources.ts";
 import type { PodImage, PodSettings } from "./pods/pod-settings.ts";
 import { adaptTemplate } from "./pods/pod-template.ts";
 import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "./supervisor/protocol.ts";
@@ -240,8 +241,29 @@ function mebibytes(amount: number): string {
 }
 
 /**
- * Returns a policy that blocks a pod's traffic to these peers. It restricts egress, because restricting ingress would
- * also lock out an API server on another machine.
+ * Returns the policy that closes a release's pods to the rest of the cluster, unless the plan opens them. If it locks
+ * out an API server on another machine, a run uses port-forwards, which no policy affects.
+ * @param name a name with a dot, which no node has
+ * @param namespaces further namespaces whose pods may connect
+ */
+export function closingPolicies(release: Release, name: string, namespaces: readonly string[] = []): KubeObject[] {
+  if (release.settings.openTo === "cluster") return [];
+  const podSelector = { matchLabels: { "app.kubernetes.io/instance": release.name } };
+  const jobs = { key: PART_LABEL, operator: "In", values: ["runner", "worker"] satisfies RunPart[] };
+  // Managed clusters pass the API server's requests on through agents in kube-system.
+  const trusted = { key: "kubernetes.io/metadata.name", operator: "In", values: ["kube-system", ...namespaces] };
+  const from: V1NetworkPolicyPeer[] = [
+    { podSelector },
+    { podSelector: { matchExpressions: [jobs] } },
+    { namespaceSelector: { matchExpressions: [trusted] } },
+  ];
+  const spec = { podSelector, policyTypes: ["Ingress"], ingress: [{ from }] };
+  return [kubeObject("NetworkPolicy", metadataOf(release, { name, role: "helper" }), { spec })];
+}
+
+/**
+ * Returns a policy that blocks a pod's traffic to these peers. It restricts egress, because policies add up, and no
+ * second one can take back the ingress that {@link closingPolicies} allows.
  */
 export function policyOf(release: Release, name: string, cut: readonly string[]): KubeObject {
   const metadata = metadataOf(release, { name, role: "helper" });

@@ -1,6 +1,7 @@
 import { CodedError } from "../../core/errors.ts";
 import { Turns } from "../../core/turns.ts";
 import { withDeadline } from "../../core/wait.ts";
+import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
 import type { DeployContext } from "../../model/backend/deployer.ts";
 import type { PreparedNodes, RunInImage } from "../../model/node/node-program.ts";
 import { ANSWER_MS } from "../../nodes/real/ask-program.ts";
@@ -69,12 +70,12 @@ export async function checkPodsMeet(
 async function isolationError({ api, place }: Tenancy): Promise<CodedError> {
   const message = `pods in the namespace ${place.namespace} can't reach each other`;
   const slow = "If the cluster is just slow, use --set kubernetes.graceMs=5m.";
-  if ((await listMetadata(api, "NetworkPolicy", place.namespace)).length > 0) {
+  if ((await listMetadata(api, "NetworkPolicy", place.namespace, `!${RUN_LABEL}`)).length > 0) {
     const hint = `Use a namespace whose NetworkPolicies allow traffic between pods. ${slow}`;
     return new CodedError("NR-K8S-POLICY", message, { hint });
   }
-  return new CodedError("NR-K8S-POD", `${message}, although it has no NetworkPolicy`, {
-    hint: `Check the cluster's Service proxy and network plugin. ${slow}`,
+  return new CodedError("NR-K8S-POD", `${message}, although no NetworkPolicy forbids it`, {
+    hint: `Check the cluster's Service proxy and network plugin. If they hide the pods' addresses, use --set kubernetes.openTo=cluster. ${slow}`,
   });
 }
 

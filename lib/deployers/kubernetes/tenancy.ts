@@ -10,7 +10,7 @@ import type { DeployContext, Leftover } from "../../model/backend/deployer.ts";
 import type { MadeBy } from "../../model/backend/inventory.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { KubeApi } from "./client/api.ts";
-import type { Variables } from "./client/kubeconfig-files.ts";
+import { usesPodAccount, type Variables } from "./client/kubeconfig-files.ts";
 import { leaseHolder, leaseSpec, renewLease } from "./client/lease.ts";
 import {
   applyObject,
@@ -27,7 +27,7 @@ import { type PlaceRecord, placeRecord, writePlace } from "./client/run-place.ts
 import { kindsOf, type ObjectName, objectId, objectsOf, runnerSelector, sweepCluster } from "./client/sweep.ts";
 import { LOGIN_SECRET, supplyImages } from "./image-supply.ts";
 import { JOB_OWNER } from "./jobs/job-variables.ts";
-import { memberName, type Release } from "./objects.ts";
+import { closingPolicies, memberName, type Release } from "./objects.ts";
 import { PodWatch } from "./pods/pod-watch.ts";
 import { type PodPlan, podSettings, releaseNames } from "./settings.ts";
 
@@ -116,15 +116,16 @@ export class Tenancy {
   }
 
   /**
-   * Reserves the namespace and the release name.
+   * Reserves the namespace and the release name, and closes the future pods to the rest of the cluster.
    * @param members the names of all pods that the run may create
    * @throws CodedError NR-K8S-*
    */
   async claim(members: readonly string[]): Promise<void> {
     const { api, place, release } = this;
-    const { spawner, env, folder } = this.#options;
+    const { spawner, env, folder, part } = this.#options;
+    const policy = `${part}.pods`;
     if (!place.ownsNamespace)
-      await this.#checkNames(this.#pullSecrets.length > 0 ? [...members, LOGIN_SECRET] : members);
+      await this.#checkNames([...members, policy, ...(this.#pullSecrets.length > 0 ? [LOGIN_SECRET] : [])]);
     await writePlace(folder, place);
     await spawner.atEnd(["sweep-cluster", JSON.stringify(place)], definedVariables(env));
     this.#isClaimed = true;
@@ -139,7 +140,10 @@ export class Tenancy {
     const lease = await this.#create(kubeObject("Lease", metadata, { spec: leaseSpec(api) }));
     // With the Lease as their owner, objects that are created after the sweep are garbage-collected by the cluster.
     this.#owners = [ownerReference("Lease", lease.metadata)];
-    for (const secret of this.#pullSecrets) await this.apply(secret);
+    // A runner in a pod of the user's calls the nodes directly. Its labels are unknown, so its namespace is let in.
+    const isInUsersPod = usesPodAccount(env) && env[JOB_RUN_ID] === undefined && env[JOB_OWNER] === undefined;
+    const policies = closingPolicies(release, policy, isInUsersPod ? [api.context.namespace] : []);
+    for (const object of [...policies, ...this.#pullSecrets]) await this.apply(object);
     void renewLease(api, place.namespace, this.leaseName, this.left);
     this.pods.run(api, place, this.left).catch((thrown: unknown) => this.left.aborted || this.broken.abort(thrown));
   }

@@ -33,6 +33,7 @@ export const KubernetesSchema = v.strictObject({
   timeoutMs: positive,
   shareLogin: v.exactOptional(v.boolean()),
   userIds: v.exactOptional(v.picklist(["fixed", "cluster"])),
+  openTo: v.exactOptional(v.picklist(["run", "cluster"])),
   podTemplate: v.exactOptional(
     v.strictObject({ metadata: v.exactOptional(v.strictObject({ labels: names, annotations: names })), spec: fields }),
   ),

@@ -44,6 +44,8 @@ export interface KubernetesOptions {
   readonly shareLogin?: boolean;
   /** `"cluster"` leaves the pods' user and group ids to the cluster, as OpenShift demands; `"fixed"` by default. */
   readonly userIds?: "fixed" | "cluster";
+  /** `"cluster"` leaves out the NetworkPolicy that keeps other pods from calling the nodes; `"run"` by default. */
+  readonly openTo?: "run" | "cluster";
   /** A patch for every pod, such as `{ spec: { priorityClassName: "tests" } }`. The main container is named `node`. */
   readonly podTemplate?: NonNullable<KubernetesSettings["podTemplate"]>;
   /** Labels for the run's own namespace. */

@@ -8,7 +8,12 @@ import { builtIn } from "../../../lib/cli/registry.ts";
 import { kubeObject } from "../../../lib/deployers/kubernetes/client/resources.ts";
 import { releaseSecret } from "../../../lib/deployers/kubernetes/helm-release.ts";
 import type { PodShape, Release } from "../../../lib/deployers/kubernetes/objects.ts";
-import { MOST_SECRET_BYTES, secretOf, statefulSetOf } from "../../../lib/deployers/kubernetes/objects.ts";
+import {
+  closingPolicies,
+  MOST_SECRET_BYTES,
+  secretOf,
+  statefulSetOf,
+} from "../../../lib/deployers/kubernetes/objects.ts";
 import { podSettings, releaseNames } from "../../../lib/deployers/kubernetes/settings.ts";
 import type { Boot } from "../../../lib/deployers/kubernetes/supervisor/protocol.ts";
 import { launchFiles } from "../../../lib/deployers/kubernetes/supervisor/protocol.ts";
@@ -114,4 +119,10 @@ test("the k8s backend rejects files that don't fit into a Secret, and shrinks a 
     gunzipSync(Buffer.from(atob((data as { release: string }).release), "base64")).toString(),
   );
   assert.equal(manifest, '---\n{"apiVersion":"v1","kind":"Service","metadata":{"name":"large"}}\n');
+});
+
+test("a NetworkPolicy closes a network's pods, unless the scenario or a flag opens them to the cluster", async () => {
+  const count = async (plan: Plan) => closingPolicies((await podOf(plan)).release, "network.pods").length;
+  const plans = [planOf({}), planOf({ openTo: "cluster" }), planOf({}, { sets: ["kubernetes.openTo=cluster"] })];
+  assert.deepEqual(await Promise.all(plans.map(count)), [1, 0, 0]);
 });

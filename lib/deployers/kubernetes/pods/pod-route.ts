@@ -100,7 +100,7 @@ class PodRoute {
     if (!isListening && proxy.includes("connection refused")) return null;
     const message = `the pod of ${name} runs, but neither the API server's proxy (${proxy}) nor a port-forward (${forward}) reaches it`;
     return new CodedError("NR-K8S-POLICY", message, {
-      hint: `Let the API server reach the pods' TCP ports ${POD_PORTS.apiPort} to ${SUPERVISOR_PORT}, or ask for the rights get and create on pods/portforward.`,
+      hint: `Ask for the rights get and create on pods/portforward. Or let the API server reach the pods' TCP ports ${POD_PORTS.apiPort} to ${SUPERVISOR_PORT}; --set kubernetes.openTo=cluster leaves out the run's own NetworkPolicy.`,
     });
   }
 
