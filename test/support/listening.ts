@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
 import { basename } from "node:path";
 import { promisify } from "node:util";
-import { markedProcesses } from "./chain-fixture.ts";
+import { processesOf } from "../../lib/host/processes/processes.ts";
 import { latestRun } from "./program.ts";
 
 const run = promisify(execFile);
@@ -34,9 +34,10 @@ export async function listeners(inside: readonly string[] = []): Promise<Listene
     });
 }
 
-/** Lists the sockets on which the processes of the latest run below `cwd` listen. */
-export async function socketsOfRun(cwd: string, ...morePids: number[]): Promise<string[]> {
-  const pids = [...markedProcesses(basename(latestRun(cwd))).map((line) => Number.parseInt(line, 10)), ...morePids];
+/** Lists the sockets on which the runner and the other processes of the latest run below `cwd` listen. */
+export async function socketsOfRun(cwd: string): Promise<string[]> {
+  const marked = processesOf(basename(latestRun(cwd)));
+  const pids = marked.flatMap(({ pid, runner }) => [pid, runner?.pid]);
   return (await listeners()).filter(({ pid }) => pids.includes(pid)).map(({ socket }) => socket);
 }
 

@@ -37,7 +37,7 @@ test("a run of embedded nodes listens only on loopback, where other users can on
   const service = `.service("idle", { program: "sh", args: ["-c", "echo up; exec sleep 600"], ready: { log: "up" } })
   .chaosWith((chaos) => chaos.partition({ at: "200s", for: "5s", targets: "idle" }))`;
   const { cwd, run, node } = await running(t, service);
-  assertLoopback(await socketsOfRun(cwd, run.pid), 8);
+  assertLoopback(await socketsOfRun(cwd), 8);
 
   const api = apiUrlOf(node);
   const gate = apiUrlOf({ ...node, host: node.gate ?? assert.fail("no proxy for the service") });
@@ -59,7 +59,7 @@ test("a run of real nodes listens only on loopback, and ends if another user con
   const relayed = `.chaosWith((chaos) =>
     chaos.delay({ at: "200s", for: "5s", delay: "50ms" }).clockOffset({ at: "220s", for: "5s", offset: "1s", targets: "validator-0" }))`;
   const { cwd, run, node } = await running(t, relayed, "--node-bin", STAND_IN);
-  assertLoopback(await socketsOfRun(cwd, run.pid), 10);
+  assertLoopback(await socketsOfRun(cwd), 10);
 
   const stranger = spawn("bash", ["-c", `exec sleep 120 <>/dev/tcp/${node.host}/${node.apiPort}`], STRANGER);
   t.after(() => stranger.kill());
