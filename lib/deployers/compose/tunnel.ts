@@ -22,7 +22,9 @@ export class Tunnel {
    */
   constructor(context: DeployContext, env: Readonly<Record<string, string>>, onLost: (error: CodedError) => void) {
     this.#context = context;
-    this.#process = new HelperProcess(context, { ...NEAR_END, ...NAMES, env }, onLost);
+    // The guardian may kill the process before ssh has removed its sockets, so they go into the run folder. A relative
+    // path stays below the length limit of sockets.
+    this.#process = new HelperProcess(context, { ...NEAR_END, ...NAMES, env: { ...env, TMPDIR: "." } }, onLost);
   }
 
   /**

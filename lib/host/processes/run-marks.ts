@@ -29,7 +29,7 @@ export interface RunMarks {
   readonly isHeld?: true;
 }
 
-export const RUN_ID = "NOMOS_RUN_ID";
+const RUN_ID = "NOMOS_RUN_ID";
 const ROLE = "NOMOS_RUN_ROLE";
 const NODE = "NOMOS_RUN_NODE";
 const RUNNER = "NOMOS_RUN_RUNNER";

@@ -10,7 +10,6 @@ import { promisify } from "node:util";
 import { errorText, systemCode } from "../../../core/errors.ts";
 import { lineSplitter } from "../../guardian/protocol.ts";
 import { systemClock } from "../../machine/system-clock.ts";
-import { RUN_ID } from "../../processes/run-marks.ts";
 import { type EngineAddress, engineHost, sshPlace } from "./address.ts";
 
 const run = promisify(execFile);
@@ -130,9 +129,8 @@ async function openTunnel(url: string, ended: () => void): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-ssh-"));
   const [control, socket] = [join(folder, "control"), join(folder, "engine")];
   const options = ["-S", control, ...OVERRIDES.flatMap((each) => ["-o", each])];
-  // Without the run's mark, the wrapper survives the removal of the run's processes, and can remove its folder.
-  const args = ["-u", RUN_ID, "/bin/sh", "-c", SSH_WRAPPER, folder, ...sshArguments(url, options, PRINT_ADDRESS)];
-  const { child, stderr } = spawnSsh("/usr/bin/env", args);
+  const args = ["-c", SSH_WRAPPER, folder, ...sshArguments(url, options, PRINT_ADDRESS)];
+  const { child, stderr } = spawnSsh("/bin/sh", args);
   // The tunnel doesn't keep this program running.
   child.unref();
   for (const pipe of [child.stdin, child.stdout, child.stderr]) (pipe as Socket).unref();
