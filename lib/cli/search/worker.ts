@@ -143,6 +143,18 @@ interface Prepared {
   readonly otherTests?: readonly string[] | undefined;
 }
 
+let lookedAt: Promise<unknown> | undefined;
+
+/** A node kind knows what a build can carry only after it has looked at that build, and a draw depends on that. */
+function lookAtBuild(planner: OpenSetting["planner"], base: WrittenDocument): Promise<unknown> {
+  const resolved = planner.resolve(withFaults(base, []), { lengthens: true });
+  // The run reports any problem with the program.
+  return planner
+    .kindOf(resolved)
+    .program.prepare({ plan: resolved.plan, runId: "" })
+    .catch(() => undefined);
+}
+
 async function prepare(job: Job, setting: OpenSetting, context: CliContext, clock: SearchClock): Promise<Prepared> {
   const { flags, original, parts, planner, settings } = setting;
   // The previous job may have loaded another file, or changed variables while it ran.
@@ -153,6 +165,7 @@ async function prepare(job: Job, setting: OpenSetting, context: CliContext, cloc
   if (job.type === "draw") {
     // Use the current clock, because the search may have fallen back to real time since it planned this trial.
     const space = { ...job.space, isOnFastClock: clock !== "real" };
+    if (space.build) await (lookedAt ??= lookAtBuild(planner, space.base));
     const { document, refused, themes } = drawScenario(space, job.seeds, planner, job.mix);
     const leastFaults = job.mix ? 0 : job.space.faultCount[0];
     const spared = avoiding(document, job.avoid ?? [], planner, leastFaults);

@@ -342,14 +342,16 @@ export class Findings {
     const ownFile = "path" in origin && origin.isOwn ? origin.path : undefined;
     // If a saved scenario failed in real time, stay in real time: the fast clock may not reproduce the failure.
     const clock = "path" in origin && !run.clock ? "real" : session.workers.clock;
+    const resolved = resolvedIfValid(run.document, setting.planner);
+    const document = ownFile ? run.document : withPlannedRestart(run.document, failure, setting.planner);
+    // Choose the name after the slow planning, so that another search has little time to take it too.
     const path = ownFile ?? freePath(saved, ...fileNamesFor(session.hide(failure)));
     const isUnshrunk = !ownFile || memory?.awaitsShrinking(relative(saved, path)) === true;
-    const resolved = resolvedIfValid(run.document, setting.planner);
     const escapesMark = !ownFile && this.known.has(bugOf(failure));
     const group: Group = {
       ...run,
       file: new FailureFile(path, failure, setting, session, clock, run.document),
-      document: ownFile ? run.document : withPlannedRestart(run.document, failure, setting.planner),
+      document,
       trial: "number" in origin ? origin.number : null,
       seconds: session.seconds,
       mayShrink: isUnshrunk && clock === session.workers.clock,
