@@ -36,7 +36,7 @@ nomos-run:scenarios:
   timeout: 3h
   script:
     - |
-      if [ -z "${NOMOS_NODE_URL:-}" ] && [ -n "${NOMOS_NODE_BUILD:-}" ]; then
+      if [ -n "${NOMOS_NODE_BUILD:-}" ]; then
         #include gitlab-rust.sh
       fi
       #include name-node.sh

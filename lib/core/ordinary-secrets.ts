@@ -18,7 +18,7 @@ const IDENTIFIER = /^(?!.*:\/\/)[\w.@/:#+-]*$|^\/[^=?]*$/;
 const TEXT_FIELD =
   /^(|text|message|why|summary|hint|title|reason|what|quoted|said|seen|asked|expected|body|values?|fields|findings|lines?|must|mustNot|pattern|source)$/;
 /** The fields whose content nomos-run only passes on. */
-const DATA_FIELD = /^(nodeEnv|configPatch(es)?|data)$/;
+const DATA_FIELD = /^(nodeEnv|configPatch(es)?|deploymentPatch|podTemplate|data)$/;
 
 /** From this length on, a word counts even after a single letter, as in `-psunshine`. */
 export const DISTINCT_LENGTH = 6;

@@ -17,8 +17,9 @@ const SECRET_WORD =
 /** Words that also name harmless things, such as `CACHE_KEY`. The value decides whether such a variable is a secret. */
 const DOUBTFUL_WORD =
   /(^|_)(keys?|auth|authorization|bearer|jwt|pass|pw|pat|cookie|dsn|webhook|login|licen[cs]e|salt|creds|headers)(_|\d|$)/i;
-/** Names of variables that only locate or identify a secret: `TOKEN_FILE`, `SECRET_NAME`. */
-const ABOUT_A_SECRET = /_(file|path|dir|sock|name|user|type)$|(^|_)(public|pub)_?key/i;
+/** Names of variables that only locate, identify or count: `TOKEN_FILE`, `SECRET_NAME`, `TOKEN_AMOUNT`. */
+const ABOUT_A_SECRET =
+  /_(file|path|dir|sock|name|user|type|amount|count|limit|supply|ttl|decimals)$|(^|_)(max|min|num|total)_tokens$|(^|_)(public|pub)_?key/i;
 /** Names of variables whose values look random, but say what was tested, or where. */
 const PUBLIC_NAME =
   /^(NOMOS|LOGOS|CONSENSUS)_|^(USER|LOGNAME|HOSTNAME|SEED)$|(^|_)(sha|commit|ref|rev|branch|tag|version|image|log)$/i;

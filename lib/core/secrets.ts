@@ -112,9 +112,12 @@ export class Secrets {
     return known.#hideOrdinary(known.#hideDistinct(text));
   }
 
-  /** Like `hideInFile`, for code. An ordinary secret counts only in strings, and only if this code calls it a secret. */
+  /** Like `hideInFile`, for code. An ordinary secret counts only in strings, and a short one only if this code calls it a secret. */
   hideInCode(code: string): string {
-    const written = new Secrets({}, secretsInCode(code));
+    const words = Object.entries(this.variables).filter(
+      ([, value]) => isOrdinary(value) && value.length >= DISTINCT_LENGTH && !isCommonplace(value),
+    );
+    const written = new Secrets({}, [...words, ...secretsInCode(code)]);
     const distinct = this.withCode([code]).#hideDistinct(code);
     return written.isEmpty ? distinct : distinct.replace(STRING, (string) => written.#hideOrdinary(string));
   }

@@ -129,7 +129,13 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const exchanges = foldExchanges(evidence, window, { blocks, starts }, rejoinMs);
   const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const defects = [
-    ...changes.flatMap((change) => failedStart(change, window) ?? lostFinalBlock(change, events, blocks, window) ?? []),
+    ...changes.flatMap(
+      (change) =>
+        failedStart(change, window) ??
+        discardedChain(change, events) ??
+        lostFinalBlock(change, events, blocks, window) ??
+        [],
+    ),
     ...(diverges ? [] : exchanges.flatMap((one) => refusal(one, maxMissed, events, changes) ?? lateness(one) ?? [])),
   ].sort((a, b) => a.t - b.t);
   const result = resultWith({
@@ -171,7 +177,39 @@ function failedStart(change: ProgramChange, window: Window): Defect | null {
   return { t, nodes: [node], text: `${node} never showed its chain after ${changeText(change)}` };
 }
 
-/** Checks that the new program started with the node's last final block, and still has it in the end. */
+/** Returns the latest start before a change in which the node showed its chain. */
+function lastShown({ earlier }: ProgramChange): ProgramStart {
+  let shown = earlier;
+  while (shown.views.length === 0 && shown.earlier) shown = shown.earlier;
+  return shown;
+}
+
+/** Checks that the new program started with the node's stored chain, at least up to its last final block. */
+function discardedChain(change: ProgramChange, events: readonly RunEvent[]): Defect | null {
+  const {
+    node,
+    from: t,
+    views: [first],
+  } = change;
+  const [all, shown] = [eventsByType(events), lastShown(change)];
+  const storedBy = Math.min(shown.to, t) - (all("chain.protocol")[0]?.storesWithinMs ?? STORING_MS);
+  const stored = shown.views.findLast((view) => view.t <= storedBy);
+  if (!stored || !first) return null;
+  // The kind of node also reports a wipe if the new release is known not to read the old one's database.
+  const isWiped = all("node.wiped").some((wipe) => wipe.node === node && wipe.seq > stored.seq && wipe.seq < first.seq);
+  if (isWiped || foldWipes(events).some((wipe) => wipe.node === node && wipe.to >= stored.t && wipe.from <= t))
+    return null;
+  // The peers may give a node its chain back before it is first asked. Only its log shows the loss then.
+  const loaded = loadOf({ all }, change)?.height ?? first.height;
+  const final = stored.libHeight ?? 0;
+  // Real nodes have known bugs that lose some of the newest blocks, but a chain without final blocks may not vanish.
+  if (loaded >= Math.max(final, Math.min(1, stored.height))) return null;
+  const what = final > 0 ? `final block at height ${final}` : `${counted(stored.height, "block")}`;
+  const text = `${node} lost its ${what} in ${changeText(change)}: it started with a chain of height ${loaded}`;
+  return { t, nodes: [node], text, isCertain: true };
+}
+
+/** Checks that the node's last final block before the change is in the last chain that the new program showed. */
 function lostFinalBlock(
   change: ProgramChange,
   events: readonly RunEvent[],
@@ -179,26 +217,14 @@ function lostFinalBlock(
   window: Window,
 ): Defect | null {
   const { node, from: t, views } = change;
-  let shown = change.earlier;
-  while (shown.views.length === 0 && shown.earlier) shown = shown.earlier;
-  const [before, after] = [shown.views.at(-1), views.at(-1)];
+  const [before, after] = [lastShown(change).views.at(-1), views.at(-1)];
   const final = before && blocks.get(before.lib);
   if (!final || !after) return null;
   if (foldWipes(events).some((wipe) => wipe.node === node && wipe.to >= before.t && wipe.from <= t)) return null;
-  const all = eventsByType(events);
   const lost = (why: string) => {
     const text = `${node} lost its final block at height ${final.height} in ${changeText(change)}: ${why}`;
     return { t, nodes: [node], text };
   };
-  // The peers may give a node its chain back before it is first asked. Only its log shows the loss then.
-  const loaded = loadOf({ all }, change)?.height ?? views[0]?.height ?? 0;
-  const storedBy = Math.min(shown.to, t) - (all("chain.protocol")[0]?.storesWithinMs ?? STORING_MS);
-  const stored = shown.views.findLast((view) => view.t <= storedBy)?.libHeight ?? 0;
-  // The kind of node reports a wipe if the new release is known not to read the old one's database.
-  const isRenewed = all("node.wiped").some(
-    (wipe) => wipe.node === node && wipe.seq > before.seq && wipe.seq < after.seq,
-  );
-  if (loaded < stored && !isRenewed) return { ...lost(`it started with a chain of height ${loaded}`), isCertain: true };
   if (after.height < final.height) {
     return hadTimeToLoad(change, window) ? lost(`its chain ends at height ${after.height}`) : null;
   }

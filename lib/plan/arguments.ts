@@ -109,10 +109,15 @@ export function ignoredMember(object: object, members: Members): Ignored | undef
   return undefined;
 }
 
+/** Names of helper methods that lie close to `collect`. */
+const WORDS = ["connect", "correct"];
+
 /** `seeds` is no typo of `needs`, and `collected` returns what a check has collected. */
 function isTypo(key: string, name: string): boolean {
   return (
-    key[0] === name[0] && key !== `${name.replace(/e$/, "")}ed` && distance(key, name) <= (name.length > 5 ? 2 : 1)
+    key[0] === name[0] &&
+    key !== `${name.replace(/e$/, "")}ed` &&
+    distance(key, name) <= (name.length > 5 && !WORDS.includes(key) ? 2 : 1)
   );
 }
 

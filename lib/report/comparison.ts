@@ -59,7 +59,7 @@ export interface Comparison {
   /** The number of failed runs on each side. */
   readonly failed: { readonly before: number; readonly after: number };
   readonly changes: readonly Change[];
-  /** The metrics that have a tolerance of their own, but that the baseline's runs lack. */
+  /** The metrics that have a tolerance of their own, but that the baseline's runs lack, or measured in another way. */
   readonly lacking?: readonly string[] | undefined;
 }
 
@@ -93,7 +93,8 @@ export function compareRuns(before: readonly Sample[], after: readonly Sample[],
     const baseline = matches[i];
     const [old, runs] = [baseline?.runs ?? [], group.runs];
     const figures = new Map([...old, ...runs].flatMap((run) => run.figures.map((metric) => [metric.id, metric])));
-    const isKnown = (id: string) => old.some((run) => run.figures.some((one) => one.id === id));
+    const isKnown = (id: string) =>
+      old.some((run) => hasDirection(id, run.plan, group.plan) && run.figures.some((one) => one.id === id));
     const lacking = Object.keys(tolerances).filter((id) => id !== "others" && !isKnown(id));
     return {
       title: titleOf(group, groups),
@@ -163,7 +164,7 @@ function unmetTolerances(comparisons: readonly Comparison[]): Unmet[] {
         })),
     ),
     ...lacking.map((id) => ({
-      why: `${id} has a tolerance, but no run of the baseline has measured it`,
+      why: `${id} has a tolerance, but no run of the baseline has measured it in the same way`,
       remedy: "compare a scenario that has this figure",
     })),
     ...paired.filter(hasOtherClock).map(({ title }) => ({

@@ -183,6 +183,10 @@ test("a node that discards its state in a rolling upgrade fails, although its pe
     /^validator-0 lost its final block .*: it started with a chain of height 0$/,
   );
   assert.equal(run.report.verdict, "failed");
+  const early = await upgraded({ at: "8s" }, two(), {
+    begin: (cluster) => cluster.onEnd(({ node }) => cluster.network.wipe(node)),
+  });
+  assert.match(compatibilityOf(early).summary, /^validator-0 lost its \d+ blocks in its change/);
 });
 
 test("an upgrade doesn't count if the backend finds the node running an unexpected executable", async () => {

@@ -250,7 +250,10 @@ async function runJob(
   const asTrial = without((one) => leavesTrialDecided(one, customs));
   const unstarted = judgesStart ? startFailure(report, events) : null;
   // A search varies and shrinks scenarios, so it asks for evidence of their checks from its trials as a whole.
-  const whole = (isTrial ? asTrial : without(isUnmet)) || { ...report, verdict: unstarted ? "failed" : report.verdict };
+  const whole = (isTrial ? asTrial : !bisect && without(isUnmet)) || {
+    ...report,
+    verdict: unstarted ? "failed" : report.verdict,
+  };
   // A passing run doesn't make a commit good if the check that `bisect` asks about wasn't judged.
   const unjudged = report.expectations.find((one) => one.notJudged && one.expectation === bisect?.expectation);
   const { verdict, why } =

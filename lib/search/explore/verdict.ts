@@ -50,6 +50,11 @@ function unjudgedTrials(search: Exploration): Unmet[] {
   const open = [...verdictOfTrial].flatMap(([number, verdict]) =>
     verdict === "passed" || verdict === "failed" || lackingTrials.has(number) ? [] : number,
   );
+  if (
+    ![...verdictOfTrial.values()].some((verdict) => verdict === "passed" || verdict === "failed") &&
+    open.length === 0
+  )
+    return [{ why: "no trial could be judged" }];
   if (options.trials === Infinity)
     return 2 * open.length > search.trials - lackingTrials.size ? [{ why: "most trials couldn't be judged" }] : [];
   const numbers = few(open.toSorted((a, b) => a - b).map(String));

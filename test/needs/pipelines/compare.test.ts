@@ -179,7 +179,7 @@ test("the job of the scenarios tests the node that the build command makes, or s
   ];
   for (const text of scripts) {
     const job = { script: `nomos-run() { echo "tests $LOGOS_BLOCKCHAIN_NODE_BIN"; }\n${text}`, depth: 1 };
-    assert.match((await runJob(job, "main")).stdout, /^tests \/.*\/out\/node$/m);
+    assert.match((await runJob(job, "main", { NOMOS_NODE_URL: "file:///release" })).stdout, /^tests \/.*\/out\/node$/m);
     assert.match((await runJob(job, "main", { NOMOS_NODE_BUILD: "" })).stdout, /test only the embedded node/);
   }
 });

@@ -127,7 +127,12 @@ test("a variable that a scenario takes is hidden if it may be a secret, and ordi
     DATA: "/srv/x7Qx2Vb9/data",
   };
   const closed = { ACCOUNT: "Zq81xkP4", API_AUTH: "sunshine", WORDS: "able baker dog ".repeat(4).trim() };
-  const secrets = new Secrets({ ...open, ...closed, UNUSED: "Lm27wyT9", CHANGE: `https://git.test/commit/${"7f3a91c2".repeat(5)}` });
+  const secrets = new Secrets({
+    ...open,
+    ...closed,
+    UNUSED: "Lm27wyT9",
+    CHANGE: `https://git.test/commit/${"7f3a91c2".repeat(5)}`,
+  });
   assert.ok(secrets.isEmpty);
   assert.deepEqual(secrets.withCode([Object.keys({ ...open, ...closed }).join()]).variables, closed);
   assert.deepEqual(
@@ -147,4 +152,13 @@ test("code loses the secrets that it spells out, and nothing else", () => {
     '"a=1\\ntoken=canary\\n"',
   ];
   for (const code of spelled) assert.doesNotMatch(secrets.hideInCode(`${code}; log("as canary")`), /canary/);
+});
+
+test("a password of plain words is hidden in a scenario's code and in its patches, but an amount of tokens is no secret", () => {
+  const password = "correct-horse-battery";
+  const secrets = new Secrets({ DB_PASSWORD: password, TOKEN_AMOUNT: "1000", MAX_TOKENS: "2000" });
+  assert.deepEqual(Object.keys(secrets.variables), ["DB_PASSWORD"]);
+  assert.ok(!secrets.hideInCode(`login("admin", "${password}");`).includes(password));
+  const plan = { chain: { deploymentPatch: { db: { login: password } } }, podTemplate: { args: [password] } };
+  assert.ok(!JSON.stringify(secrets.hide(plan)).includes(password));
 });
