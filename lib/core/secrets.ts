@@ -24,6 +24,9 @@ interface LabelledForm extends Form {
   readonly label: string;
 }
 
+/** A shorter password, such as `postgres`, may also be a name in the code, which must still run. */
+const PHRASE_LENGTH = 12;
+
 /**
  * The secrets of an environment and of its scenarios, and the filter for everything that is stored or printed. Each
  * secret is replaced by a placeholder that names its variable, so that a recorded plan can be completed again wherever
@@ -115,7 +118,7 @@ export class Secrets {
   /** Like `hideInFile`, for code. An ordinary secret counts only in strings, and a short one only if this code calls it a secret. */
   hideInCode(code: string): string {
     const words = Object.entries(this.variables).filter(
-      ([, value]) => isOrdinary(value) && value.length >= DISTINCT_LENGTH && !isCommonplace(value),
+      ([, value]) => isOrdinary(value) && value.length >= PHRASE_LENGTH && !isCommonplace(value),
     );
     const written = new Secrets({}, [...words, ...secretsInCode(code)]);
     const distinct = this.withCode([code]).#hideDistinct(code);
