@@ -37,7 +37,7 @@ test("the summary of a plain search is inconclusive if the budget of its shards 
     return path;
   });
   const { verdict, why } = joinSearches(paths, folder)[0] ?? {};
-  assert.deepEqual([verdict, why], ["inconclusive", "no failure in 2 trials; no trial judged blend"]);
+  assert.deepEqual([verdict, why], ["inconclusive", "no trial judged blend"]);
 });
 
 test("the summary of shards counts a finding that was merged into another finding of the same check", (t) => {
