@@ -1,6 +1,5 @@
 /** Records in a plan which checks the user asked for. Only the others may stay "not judged" in a run that passes. */
 
-import { canonicalJson } from "../core/canonical-json.ts";
 import type { Plan, PlannedComponent } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 
@@ -19,7 +18,7 @@ export function isRequested({ kind, custom, requested }: PlannedComponent, kinds
 /** Marks the checks whose options `--set` has changed. */
 export function withSetChecks(after: Plan, before: Plan, kinds: Checks): Plan {
   const isSet = (check: PlannedComponent, i: number) =>
-    canonicalJson(check) !== canonicalJson(before.expectations[i] ?? null);
+    JSON.stringify(check) !== JSON.stringify(before.expectations[i]);
   const expectations = after.expectations.map((check, i) => (isSet(check, i) ? asRequested(check, kinds) : check));
   return { ...after, expectations };
 }

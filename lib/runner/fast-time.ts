@@ -73,6 +73,7 @@ export async function inFastTime(
         wallAtStart: options.wallAtStart,
         fastTime: clock,
         resume: () => clock.keepRealPace(),
+        ignore: (work) => realWaits.ignore(work),
       },
       interrupt: AbortSignal.any([interrupt, clock.failed]),
       startGuardian: async () => clock.guarded(await options.startGuardian(), serviceNames(options.plan)),

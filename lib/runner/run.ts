@@ -67,6 +67,8 @@ export interface RunOptions
     readonly wallAtStart: number;
     readonly fastTime: FastTime;
     resume(): void;
+    /** Runs work whose real timers must not hold back the fast clock. */
+    ignore<T>(work: () => T): T;
   };
   startGuardian(): Promise<Guardian>;
   /** Consumers of the event stream. */

@@ -45,8 +45,10 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
     keepConnected(cluster, nodes, { clock: run.clock, events: run.recorder, isFast: plan.clock === "fast" }, over),
   );
   if (mayHaveStrangers(run)) {
+    const beside = run.realTime?.ignore ?? (<T>(work: () => T) => work());
     teardown.background("the watch for other users", (over) =>
-      watchStrangers(nodes.binding.nodes, over).catch((thrown: unknown) => run.broken.abort(thrown)),
+      // The watch sleeps in real time, which must not hold back the fast clock.
+      beside(() => watchStrangers(nodes.binding.nodes, over)).catch((thrown: unknown) => run.broken.abort(thrown)),
     );
   }
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));

@@ -26,7 +26,7 @@ export function unmetBy(search: Exploration): Unmet[] {
   const files = [...saved].flatMap(([file, state]) => (state === "inconclusive" ? file : []));
   const ofSaved = files.map((file) => ({ why: `${file} couldn't be judged` }));
   if (search.isSpare) return ofSaved;
-  if (search.trials === 0) return [{ why: "no trial ended in time", remedy: "use a larger --budget" }];
+
   const checks = (options.checks ?? []).filter((name) => coverage.rules.get(name) === 0);
   return [
     ...unjudgedTrials(search),
@@ -46,6 +46,7 @@ export function unmetBy(search: Exploration): Unmet[] {
 }
 
 function unjudgedTrials(search: Exploration): Unmet[] {
+  if (search.trials === 0) return [{ why: "no trial ended in time", remedy: "use a larger --budget" }];
   const { options, verdictOfTrial, lackingTrials } = search;
   const open = [...verdictOfTrial].flatMap(([number, verdict]) =>
     verdict === "passed" || verdict === "failed" || lackingTrials.has(number) ? [] : number,

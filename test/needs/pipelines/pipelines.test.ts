@@ -83,7 +83,11 @@ test("the GitHub workflow passes the linters, and its commands run the scenarios
       "strategy.job-total": shards.length,
     };
     const filled = (part: object = {}): Record<string, string> =>
-      JSON.parse(JSON.stringify(part).replace(/\$\{\{ (\S+) \}\}/g, (_, name: string) => String(values[name])));
+      JSON.parse(
+        JSON.stringify(part).replace(/\$\{\{ (\S+) \}\}/g, (_, name: string) =>
+          String(values[name] ?? (name.startsWith("vars.") ? "" : undefined)),
+        ),
+      );
     const added = join(scratch(t), "path");
     for (const step of job.steps) {
       const { name = "", path = "", report_paths: junit } = filled(step.with);

@@ -21,6 +21,7 @@ import { briefRows } from "../../../../lib/search/compare/text.ts";
 import { Exploration } from "../../../../lib/search/explore/exploring.ts";
 import { settingsDigest } from "../../../../lib/search/explore/given-settings.ts";
 import { exploreResult } from "../../../../lib/search/explore/results.ts";
+import { unmetBy } from "../../../../lib/search/explore/verdict.ts";
 import { faultsOf, fixedFault, withFaults } from "../../../../lib/search/generate/document.ts";
 import { spaceOf } from "../../../../lib/search/generate/space.ts";
 import { transfers } from "../../../../lib/search/generate/themes/basic.ts";
@@ -458,11 +459,14 @@ test("a comparison warns of search themes that it never tried, of a state that n
   search.coverage.sometimes.set("a deep fork", 0);
   search.saved.set("old.scenario.ts", "inconclusive");
   assert.deepEqual(
-    outcomeOf(comparison, { ...exploreResult(search), untried: { themes: ["blend"], neededMs: 360_000 } }, GIVEN)
-      .doubts,
+    outcomeOf(
+      comparison,
+      { ...exploreResult(search), untried: { themes: ["blend"], neededMs: 360_000 } },
+      { ...GIVEN, unmet: unmetBy(search) },
+    ).doubts,
     [
       "no trial judged blend; the first round needs about --budget 6m",
-      "no trial ended in time",
+      "no trial ended in time; use a larger --budget",
       "no trial reached a deep fork",
       "old.scenario.ts couldn't be judged",
     ],

@@ -250,13 +250,16 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   {
     what: "null as options",
     line: "null-options.scenario.ts",
-    says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 4 problems
+    says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 5 problems
   DIR/null-options.scenario.ts:5  NR-PLAN-VALUE
     restart needs an options object, not null
     Options: minDelay, maxDelay, targetCooldown, includeValidators, includeExecutors.
   DIR/null-options.scenario.ts:6  NR-PLAN-VALUE
     expect("resources") needs an options object, not null
     Options: maxCpuPercent, maxResidentMiB, maxPrivateMiB.
+  DIR/null-options.scenario.ts:7  NR-PLAN-VALUE
+    expectConvergence needs an options object, not an array
+    Options: within.
   DIR/null-options.scenario.ts:8  NR-PLAN-VALUE
     expectLog needs an options object, not undefined
     Options: must, mustNot, nodes.

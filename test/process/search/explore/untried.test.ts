@@ -25,7 +25,7 @@ async function lineOf(t: TestContext, more: Partial<ExploreOptions>, themes = [r
 }
 
 test("a simulated search names the themes that it had no time to try, unless --trials ended the search", async (t) => {
-  assert.equal((await lineOf(t, {})).line(), "no failure in 1 trial; no trial judged bad-time");
+  assert.equal((await lineOf(t, {})).line(), "no trial judged bad-time");
   assert.equal((await lineOf(t, { trials: 1 })).line(), "no failure in 1 trial");
 });
 
