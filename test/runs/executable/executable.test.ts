@@ -86,8 +86,11 @@ process.on("exit", () => {
     const { status, stderr } = run(["plan", "listing.scenario.ts"]);
     assert.equal(status, 0, stderr);
     assert.deepEqual(
-      stderr.match(/(?<=^nomos-run:)\S+\.js$/gm)?.toSorted(),
-      ["cli.js", "plan.js", "start.js"],
+      stderr
+        .replace(/-[A-Z\d]{8}\.js$/gm, ".js")
+        .match(/(?<=^nomos-run:)\S+\.js$/gm)
+        ?.toSorted(),
+      ["cli.js", "find.js", "plan.js", "read-arguments.js", "start.js"],
       example,
     );
   }
