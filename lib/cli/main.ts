@@ -18,6 +18,8 @@ import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
 import { heedNohup } from "./interrupts.ts";
 import { logToErrors } from "./output.ts";
 import { keepSecrets } from "./own-secrets.ts";
+import { loadingContext, withProject } from "./project/find.ts";
+import { readArguments, soundArguments } from "./read-arguments.ts";
 import { VERSION_LINE } from "./version.ts";
 
 /** Paths in error messages are truncated to this many characters. */
@@ -25,8 +27,6 @@ const MOST_SHOWN = 100;
 
 /** Imported on demand, so that other commands start quickly. */
 const help = () => import("./help.ts");
-const project = () => import("./project/find.ts");
-const reading = () => import("./read-arguments.ts");
 
 /** Runs a command line and reports errors. Resolves with the exit code. */
 export async function main(argv: readonly string[], round?: CliContext["round"]): Promise<number> {
@@ -139,7 +139,6 @@ async function dispatch(argv: readonly string[], context: CliContext): Promise<n
   keepFlagSecrets(configured.args, argv);
   // The project file may name the reporter too.
   using _ofProject = printsDocument(configured.args) ? logToErrors() : null;
-  const { loadingContext } = await project();
   try {
     return (await command.run(configured.args, loadingContext(args, context), COMMANDS)) ?? EXIT.passed;
   } catch (thrown) {
@@ -147,8 +146,8 @@ async function dispatch(argv: readonly string[], context: CliContext): Promise<n
   }
 }
 
-async function configure(command: Command, args: Arguments, context: CliContext) {
-  const configured = await (await project()).withProject(command, args, context);
+async function configure(command: Command, args: Arguments, context: CliContext): ReturnType<typeof withProject> {
+  const configured = await withProject(command, args, context);
   // Imported on demand, so that other commands start quickly.
   if (configured.args.has("node-env"))
     (await import("./planning/node-env-flag.ts")).adoptNodeSecrets(configured.args, context);
@@ -170,13 +169,12 @@ function keepFlagSecrets(args: Arguments, argv: readonly string[]): void {
 
 /** Parses the arguments. If some are invalid, passes the valid ones and the project's defaults to `onRefused`. */
 async function argumentsOf(command: Command, argv: readonly string[], context: CliContext): Promise<Arguments> {
-  const { readArguments, soundArguments } = await reading();
   try {
     return readArguments(command, argv);
   } catch (thrown) {
     const args = soundArguments(command, argv);
     if (command.onRefused && !args.has("help")) {
-      const configured = await (await project()).withProject(command, args, context).catch(() => ({ args }));
+      const configured = await withProject(command, args, context).catch(() => ({ args }));
       command.onRefused(configured.args, context);
     }
     throw thrown;

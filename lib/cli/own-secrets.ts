@@ -7,7 +7,7 @@ const DOCUMENT = /^(\{["\n]|\[["\n{]|<\?xml)/;
 
 let secrets = new Secrets({});
 let code: ReadonlyMap<string, { readonly text: string }> = new Map();
-/** What `secrets` was made from. The user's code may change the environment at any time, from `.env` for example. */
+/** The inputs of `secrets`. The user's code may change the environment at any time, from `.env` for example. */
 let seen = { env: "", files: 0 };
 
 /** Returns the secrets of this process. @param env the environment of a command that has its own */

@@ -40,6 +40,7 @@ import { isExpectationThat } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { eventsByType, loadOf } from "./chain-rules/facts.ts";
+import { readLog } from "./chain-rules/observe.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -100,7 +101,13 @@ export const compatibility: BuiltInExpectation<typeof schema> = {
   },
 
   observing: {
-    collect: recordComplaints,
+    async collect(ctx) {
+      await recordComplaints(ctx);
+      // The check `chain-rules` reads from the logs which chain each start has loaded, unless it is switched off.
+      const { protocol } = ctx.nodeKind;
+      if (!protocol || ctx.plan.expectations.some(({ kind }) => kind === "chain-rules")) return;
+      for (const { planned } of ctx.cluster.nodes()) readLog(ctx, protocol, planned.name);
+    },
   },
 
   judge: inWindow(judge),
@@ -200,12 +207,18 @@ function discardedChain(change: ProgramChange, events: readonly RunEvent[]): Def
   if (isWiped || foldWipes(events).some((wipe) => wipe.node === node && wipe.to >= stored.t && wipe.from <= t))
     return null;
   // The peers may give a node its chain back before it is first asked. Only its log shows the loss then.
-  const loaded = loadOf({ all }, change)?.height ?? first.height;
+  const logged = loadOf({ all }, change)?.height;
   const final = stored.libHeight ?? 0;
+  // Without that line, a node still gives itself away while it bootstraps: no block that it has downloaded is final yet.
+  // The first blocks to become final don't count, because real nodes store them late.
+  const hadFinals = shown.views.some(({ libHeight }) => libHeight !== null && libHeight > 0 && libHeight < final);
+  const isAnew = logged === undefined && hadFinals && first.libHeight === 0;
+  const loaded = logged ?? first.height;
   // Real nodes have known bugs that lose some of the newest blocks, but a chain without final blocks may not vanish.
-  if (loaded >= Math.max(final, Math.min(1, stored.height))) return null;
+  if (!isAnew && loaded >= Math.max(final, Math.min(1, stored.height))) return null;
   const what = final > 0 ? `final block at height ${final}` : `${counted(stored.height, "block")}`;
-  const text = `${node} lost its ${what} in ${changeText(change)}: it started with a chain of height ${loaded}`;
+  const how = loaded >= final && isAnew ? "no final block" : `a chain of height ${loaded}`;
+  const text = `${node} lost its ${what} in ${changeText(change)}: it started with ${how}`;
   return { t, nodes: [node], text, isCertain: true };
 }
 

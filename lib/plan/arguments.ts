@@ -5,7 +5,7 @@ import { CodedError } from "../core/errors.ts";
 import { callSite } from "./call-site.ts";
 import { shown } from "./shown.ts";
 
-/** What is wrong with a user's call or object. */
+/** A mistake in a user's call or object. */
 export interface Ignored {
   readonly message: string;
   readonly hint: string;

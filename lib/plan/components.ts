@@ -6,7 +6,6 @@ import { hasSteps, isSteps, STEPS } from "../model/steps.ts";
 import type { ValidationError } from "../model/validation-error.ts";
 import { available } from "./nearest.ts";
 import { optionValidationErrors } from "./option-errors.ts";
-import { asRequested } from "./request.ts";
 import { shown } from "./shown.ts";
 import type { JsonObject, WrittenComponent, WrittenDocument } from "./written.ts";
 
@@ -52,8 +51,7 @@ export class ComponentResolver {
       }
       const isMachineTime = kind && ((option: string) => kind.planning?.isMachineTime?.(options, option) ?? false);
       const component = this.#scaled("expectations", written, isMachineTime);
-      const merged = { ...component, options: { ...present?.options, ...component.options } };
-      components.set(name, asRequested(merged, this.#kinds.expectations));
+      components.set(name, { ...component, options: { ...present?.options, ...component.options } });
     }
     for (const name of document.without) {
       if (components.delete(name)) continue;

@@ -3,7 +3,7 @@ import type { Plan, PlannedComponent } from "../model/plan.ts";
 import { builtInKind, checkOptions, type Kinds, scaleDurations } from "./components.ts";
 import type { SetField } from "./inputs.ts";
 import type { Problem } from "./problem.ts";
-import { withSetChecks } from "./request.ts";
+import { withRequest } from "./request.ts";
 import { shown } from "./shown.ts";
 import { Sources } from "./sources.ts";
 import { applySets } from "./topology/sets.ts";
@@ -75,5 +75,5 @@ export function withOtherLimits(plan: Plan, sets: readonly SetField[], registry:
   const invalid = problems.length === 0 ? checkOptions(changed.plan, "expectations", registry) : [];
   problems.push(...invalid.map((validationError) => sources.locate(validationError)));
   if (problems.length > 0) throw new RefusedPlan("the recheck", problems);
-  return withSetChecks(changed.plan, plan, registry.expectations);
+  return withRequest(changed.plan, registry.expectations, sources);
 }

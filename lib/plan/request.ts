@@ -1,24 +1,43 @@
-/** Records in a plan which checks the user asked for. Only the others may stay "not judged" in a run that passes. */
+/** Records in a plan which checks and limits the user asked for. Only the others get the benefit of a doubt. */
 
 import type { Plan, PlannedComponent } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import type { Sources } from "./sources.ts";
+import type { WrittenComponent } from "./written.ts";
 
 type Checks = Registry["expectations"];
 
-/** Marks a check that the user has named, unless its kind already shows that, or it never passes without evidence. */
-export function asRequested(check: PlannedComponent, kinds: Checks): PlannedComponent {
-  const needsMark = !isRequested(check, kinds) && kinds.get(check.kind)?.results?.toJudge !== undefined;
-  return needsMark ? { ...check, requested: true } : check;
+/**
+ * Marks the checks that the scenario names or that `--set` changes. A mark is left out where the plan shows the request
+ * without it, so that most plans keep their digest.
+ */
+export function withRequest(
+  plan: Plan,
+  kinds: Checks,
+  sources: Sources,
+  named: readonly Pick<WrittenComponent, "name" | "options">[] = [],
+): Plan {
+  const expectations = plan.expectations.map((check) => {
+    const kind = check.custom ? undefined : kinds.get(check.kind);
+    const own = named.find(({ name }) => name === check.name);
+    const written = Object.keys(check.options).filter(
+      (option) =>
+        own?.options[option] !== undefined || sources.overrideOf(`expectations.${check.name}.options.${option}`),
+    );
+    const isNamed = own !== undefined || written.length > 0;
+    const needsMark = isNamed && !isRequested(check, kinds) && kind?.results?.toJudge !== undefined;
+    const { option = "", value } = kind?.planning?.lenientDefault ?? {};
+    const isRestated = written.includes(option) && check.options[option] === value;
+    return { ...check, ...(needsMark && { requested: true as const }), ...(isRestated && { restated: option }) };
+  });
+  return { ...plan, expectations };
 }
 
 export function isRequested({ kind, custom, requested }: PlannedComponent, kinds: Checks): boolean {
   return custom || requested === true || kinds.get(kind)?.comes === "on-request";
 }
 
-/** Marks the checks whose options `--set` has changed. */
-export function withSetChecks(after: Plan, before: Plan, kinds: Checks): Plan {
-  const isSet = (check: PlannedComponent, i: number) =>
-    JSON.stringify(check) !== JSON.stringify(before.expectations[i]);
-  const expectations = after.expectations.map((check, i) => (isSet(check, i) ? asRequested(check, kinds) : check));
-  return { ...after, expectations };
+/** Returns true if the user wrote a limit of this check with the value that it has by default. */
+export function restatesDefault({ expectations }: Plan, kind: string): boolean {
+  return expectations.some((check) => check.kind === kind && check.restated !== undefined);
 }

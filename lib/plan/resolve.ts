@@ -25,7 +25,7 @@ import type { Marks } from "./marks.ts";
 import { type Problem, WrongParts } from "./problem.ts";
 import { withAskedProofs } from "./proofs.ts";
 import { withPublicValues } from "./public-network.ts";
-import { withSetChecks } from "./request.ts";
+import { withRequest } from "./request.ts";
 import { withRetiredFaults } from "./retired-faults.ts";
 import { shown } from "./shown.ts";
 import { checkSnapshot, plannedSnapshot, withSavedStakes, withSnapshot } from "./snapshot.ts";
@@ -159,7 +159,7 @@ function examine(
 
   const { plan, found } = fitToNodes(
     {
-      plan: withSetChecks(set.plan, retired.plan, registry.expectations),
+      plan: withRequest(set.plan, registry.expectations, sources, inputs.document.expectations),
       deployer,
       nodeKind: snapshot ? withSavedStakes(nodeKind, snapshot) : nodeKind,
       registry,

@@ -53,6 +53,7 @@ const LAZY_PACKAGES = {
 /** Scenarios can import all of zx, which must share the state of its core. */
 const ZX = '{ ...require("zx/core"), get whole() { return require("zx"); } }';
 const LAZY_MODULES = {
+  "error-codes": "lib/core/error-codes.ts",
   "event-reader": "lib/model/evidence/stream/event-reader.ts",
   blake2b: "lib/model/chain/blake2b.ts",
   "derived-wallets": "lib/model/chain/derived-wallets.ts",

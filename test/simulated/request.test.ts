@@ -11,7 +11,8 @@ import type { RunEvent } from "../../lib/model/events/events.ts";
 import type { Plan } from "../../lib/model/plan.ts";
 import { standingOf } from "../../lib/model/standing.ts";
 import { withOtherLimits } from "../../lib/plan/later-options.ts";
-import { asRequested } from "../../lib/plan/request.ts";
+import { withRequest } from "../../lib/plan/request.ts";
+import { Sources } from "../../lib/plan/sources.ts";
 import { createReporter } from "../../lib/report/create.ts";
 import { junitDocument } from "../../lib/report/junit.ts";
 import { recheck } from "../../lib/runner/record/recheck.ts";
@@ -91,10 +92,12 @@ test("removing evidence never turns a run into a pass, and exit code, terminal, 
   for (let round = 0; round < repeats({ usual: 60, few: 20, thorough: 1_000 }); round++) {
     const run = random.pick(runs);
     const named = run.plan.expectations.filter(() => random.float() < 0.3);
-    const expectations = run.plan.expectations.map((check) =>
-      named.includes(check) ? asRequested(check, BUILT_IN_EXPECTATIONS) : check,
+    const plan = withRequest(
+      run.plan,
+      BUILT_IN_EXPECTATIONS,
+      new Sources(new Map()),
+      named.map(({ name }) => ({ name, options: {} })),
     );
-    const plan = { ...run.plan, expectations };
     let { events } = run;
     let lacking: string | undefined;
     for (let removals = 0; removals < 6; removals++) {

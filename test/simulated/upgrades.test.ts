@@ -189,6 +189,14 @@ test("a node that discards its state in a rolling upgrade fails, although its pe
   assert.match(compatibilityOf(early).summary, /^validator-0 lost its \d+ blocks in its change/);
 });
 
+test("a discarded chain is noticed without the check chain-rules", async () => {
+  const run = await upgraded({}, two().without("chain-rules"), {
+    begin: (cluster) => cluster.onEnd(({ node }) => cluster.network.wipe(node)),
+  });
+  assert.ok(run.events.some(({ type }) => type === "chain.logged"));
+  assert.match(compatibilityOf(run).summary, /it started with a chain of height 0$/);
+});
+
 test("an upgrade doesn't count if the backend finds the node running an unexpected executable", async () => {
   const run = await upgraded({ targets: "validator-1" }, two(), {
     begin(cluster) {

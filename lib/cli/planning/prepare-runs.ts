@@ -1,6 +1,7 @@
 /** Turns the tests that a command selects into runs. All are planned before the first starts. */
 
 import { relative } from "node:path";
+import { optionError } from "../../core/refusals.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { few } from "../../model/evidence/text.ts";
 import type { Registry } from "../../model/registry.ts";
@@ -119,6 +120,8 @@ async function runsOf(
   };
   const folder = relative(projectFolder(args, context.folder), context.folder);
   const origin = { file: test.file, name: loaded.name, title: test.title, digest: loaded.digest, folder, twins };
+  if (args.has("seed") && !args.projectKeys?.includes("seed") && cells[0]?.some(({ path }) => path === "seed"))
+    throw optionError("--seed has no effect beside --matrix seed=...", "Remove one of them.");
   return await allOrRefused(cells, async (cell) => {
     const varied = cell.filter(({ path }) => path !== "seed");
     const sets = [...(settings.sets ?? []), ...varied];

@@ -190,7 +190,11 @@ export async function collectAnswers(ctx: RunContext): Promise<void> {
   for (const { planned } of ctx.cluster.nodes()) readLog(ctx, nodeKind.protocol, planned.name);
 }
 
-function readLog({ cluster, events, recorded }: RunContext, { epochs, readLine }: ChainProtocol, node: string): void {
+export function readLog(
+  { cluster, events, recorded }: RunContext,
+  { epochs, readLine }: ChainProtocol,
+  node: string,
+): void {
   const now = cluster.node(node);
   const isRestored = recorded?.some((event) => event.type === "node.restored" && event.node === node) ?? false;
   const hasNews = isRestored || epochs !== undefined || now.state === "stopped" || now.start > 1;

@@ -52,9 +52,11 @@ export function hideSecretsIn(runFolder: string, secrets: Secrets): readonly str
     };
     if (isGzip(file)) {
       const unpacked = `${path}.${process.pid}.unpacked`;
+      const bytes = gunzipSync(readFileSync(file), { maxOutputLength: MOST_UNPACKED_BYTES });
+      // Create the file before the cleanup applies, so that a file of this name that was already there stays.
+      writeFileSync(unpacked, "", { flag: "wx" });
       try {
-        const bytes = gunzipSync(readFileSync(file), { maxOutputLength: MOST_UNPACKED_BYTES });
-        writeFileSync(unpacked, bytes, { flag: "wx" });
+        writeFileSync(unpacked, bytes);
         const isChanged = withRegular(unpacked, (inner) => hideIn(unpacked, inner));
         return isChanged && replace((copy) => writeFileSync(copy, gzipSync(readFileSync(unpacked))));
       } finally {

@@ -27,6 +27,8 @@ export function setExpectation(draft: Draft, name: ExpectationName, options: obj
   const given = part.child("options").options(call, options as JsonObject, [...fields, ...durations]) as JsonObject;
   const usable = Object.fromEntries(Object.entries(given).filter(([key]) => fields.includes(key)));
   for (const field of durations.filter((name) => given[name] !== undefined)) {
+    if (Object.hasOwn(given, `${field}Ms`))
+      part.refuse(`${call} has both ${field} and ${field}Ms`, "Remove one of them.");
     part.child("options").set(usable, `${field}Ms`, readDuration(`${call} ${field}`, given[field]));
   }
   for (const { path, message, hint } of optionValidationErrors(schema, usable, "options")) {

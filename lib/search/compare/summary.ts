@@ -26,7 +26,7 @@ interface Given extends Surroundings {
   readonly spoiltThemes?: readonly string[];
   readonly lackedThemes?: Readonly<Record<string, string>>;
   readonly isInterrupted: boolean;
-  /** What the search was asked to test, and didn't. */
+  /** The items that the search was asked to test, and didn't. */
   readonly unmet?: readonly Unmet[];
 }
 

@@ -86,11 +86,8 @@ process.on("exit", () => {
     const { status, stderr } = run(["plan", "listing.scenario.ts"]);
     assert.equal(status, 0, stderr);
     assert.deepEqual(
-      stderr
-        .replace(/-[A-Z\d]{8}\.js$/gm, ".js")
-        .match(/(?<=^nomos-run:)\S+\.js$/gm)
-        ?.toSorted(),
-      ["cli.js", "find.js", "plan.js", "read-arguments.js", "start.js"],
+      stderr.match(/(?<=^nomos-run:)\S+\.js$/gm)?.toSorted(),
+      ["cli.js", "plan.js", "start.js"],
       example,
     );
   }

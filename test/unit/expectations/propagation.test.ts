@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
+import { BUILT_IN_EXPECTATIONS, EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
 import { foldHistory } from "../../../lib/expectations/diagnosis/fold-history.ts";
 import { lookUp } from "../../../lib/expectations/diagnosis/lives.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
+import { withRequest } from "../../../lib/plan/request.ts";
+import { Sources } from "../../../lib/plan/sources.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const { liveness, propagation, thresholds } = EXPECTATIONS;
@@ -82,6 +84,22 @@ test("a loss above a limit that the user wrote is inconclusive while it may be c
     propagation.judge(record({}).evidence(), optionsOf(propagation, { maxLostPercent: 20 })).outcome,
     "passed",
   );
+});
+
+test("a written limit on lost blocks is as strict if it equals the default", () => {
+  const evidence = record({ earlier: 3, blocks: 6 }).evidence();
+  const options = { maxLostPercent: 10 };
+  const check = { kind: "propagation", name: "propagation", options, custom: false };
+  const judged = (named: readonly (typeof check)[]) => {
+    const plan = withRequest(
+      { ...evidence.plan, expectations: [check] },
+      BUILT_IN_EXPECTATIONS,
+      new Sources(new Map()),
+      named,
+    );
+    return propagation.judge({ ...evidence, plan }, optionsOf(propagation, options)).outcome;
+  };
+  assert.deepEqual([judged([]), judged([check])], ["passed", "inconclusive"]);
 });
 
 test("the propagation check ignores blocks that are lost soon after a restart, but counts later ones", () => {

@@ -13,6 +13,11 @@ const start = async () => undefined;
 const judge = () => ({ outcome: "passed", summary: "" });
 
 const CASES: readonly (readonly [message: string, change: (s: Unchecked) => unknown])[] = [
+  [
+    "a node can join only once",
+    (s) => s.chaosWith((c: Unchecked) => c.join({ at: "10s", every: "30s", targets: "validator-3" })),
+  ],
+  ['expect("keep-up") has both within and withinMs', (s) => s.expect("keep-up", { within: "5s", withinMs: 9_000 })],
   ["expectConsensusLiveness takes no arguments", (s) => s.expectConsensusLiveness({ within: "5s" })],
   ['without takes only one argument, so "liveness" would be ignored', (s) => s.without("agreement", "liveness")],
   ["expectThreshold takes only one argument", (s) => s.expectThreshold("a > 1", "b > 1")],

@@ -29,7 +29,16 @@ export const join: FaultKind<OptionsOf<typeof fields>> = {
   joins: true,
   links: null,
 
-  checkWritten({ targets }, nodes) {
+  checkWritten({ targets, everyMs, minDelayMs }, nodes) {
+    if (everyMs !== null || minDelayMs !== null)
+      return [
+        {
+          code: "NR-PLAN-IMPOSSIBLE",
+          path: "",
+          message: "a node can join only once",
+          hint: "Give it only the time at.",
+        },
+      ];
     const total = stakeOf(nodes);
     const early = total - stakeOf(candidates(targets, nodes));
     if (keepsQuorum(early, total)) return [];
