@@ -3,8 +3,10 @@ import test from "node:test";
 import { randomStream } from "../../../lib/core/random.ts";
 import { studentTail } from "../../../lib/core/statistics/student.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
+import { commandResult } from "../../../lib/report/command-result.ts";
 import { compareRuns, judgeComparisons, type Sample } from "../../../lib/report/comparison.ts";
 import { comparisonTables, comparisonVerdict } from "../../../lib/report/comparison-text.ts";
+import { junitDocument } from "../../../lib/report/junit.ts";
 import { type KeyMetric, keyMetrics, stepsTime } from "../../../lib/report/metrics.ts";
 import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
 import { paper, report } from "./fixture.ts";
@@ -219,4 +221,30 @@ test("a baseline comparison doesn't judge the speed of runs that used different 
   const [before, after] = [runs("a", [100]), runs("a", [50], { ...PLAN, clock: "fast" })];
   assert.deepEqual([outcome(before, after), outcomeOf(compareRuns(before, after, TEN))], ["neutral", "inconclusive"]);
   assert.match(comparisonTables(compareRuns(before, after, TEN)), /another clock/);
+});
+
+test("a baseline comparison passes only within its tolerance, and the command, the terminal and JUnit agree", () => {
+  const random = randomStream("baselines");
+  const side = (seed: string, mean: number) =>
+    runs(
+      seed,
+      Array.from({ length: random.int(0, 6) }, () => mean * (0.5 + random.float())),
+    );
+  const words = { passed: "NO REGRESSION", failed: "REGRESSED", inconclusive: "INCONCLUSIVE" };
+  const seen = new Set<string>();
+  for (let round = 0; round < 300; round++) {
+    const comparisons = compareRuns(side("a", 1_000), side("b", random.pick([1_000, 1_300, 5_000])), TEN);
+    if (comparisons.length === 0) continue;
+    const result = commandResult({ ended: [], planned: 0, comparisons });
+    const { verdict } = result;
+    assert.ok(verdict === "passed" || verdict === "failed" || verdict === "inconclusive");
+    seen.add(verdict);
+    const percent = comparisons[0]?.changes[0]?.percent ?? Infinity;
+    assert.equal(verdict === "passed", percent <= 10, `round ${round}: ${percent} %`);
+    assert.match(comparisonVerdict(comparisons, paper()), new RegExp(`^${words[verdict]} `, "m"));
+    const [, failures, errors] =
+      /<testsuites[^>]* failures="(\d+)" errors="(\d+)"/.exec(junitDocument([], [], result)) ?? [];
+    assert.deepEqual([failures !== "0", errors !== "0"], [verdict === "failed", verdict === "inconclusive"]);
+  }
+  assert.equal(seen.size, 3);
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { randomStream } from "../../../../lib/core/random.ts";
 import { scenario } from "../../../../lib/index.ts";
 import { Exploration, type ExploreOptions } from "../../../../lib/search/explore/exploring.ts";
 import { exploreResult } from "../../../../lib/search/explore/results.ts";
@@ -56,4 +57,47 @@ test("a search passes a build that differs only in the wording of its log, but n
     exploreResult((await lineOf(t, { trials: 1, differences: { [name]: "how" } })).search).verdict;
   assert.equal(await verdictWith("the log line for a node's own block"), "passed");
   assert.equal(await verdictWith("a start after SIGKILL keeps the chain"), "inconclusive");
+});
+
+test("removing evidence never turns a search into a pass, and removing what it was asked for always prevents one", async (t) => {
+  const random = randomStream("searches");
+  const opened = await openSearch(t, written);
+  const judged = { verdict: "passed", why: "", failures: [] } as const;
+  for (let round = 0; round < 40; round++) {
+    const hasTrials = random.float() < 0.5;
+    const checks = random.float() < 0.5 ? ["agreement"] : [];
+    const unchanged = random.float() < 0.5 ? ({ type: "document", document: written.document } as const) : undefined;
+    const search = new Exploration({
+      ...opened,
+      trials: hasTrials ? 3 : Infinity,
+      budgetMs: Infinity,
+      shrinkMs: 0,
+      untilFailure: false,
+      seed: "1",
+      shard: { index: 1, count: 1 },
+      carried: { themes: [restarts], leftOut: {} },
+      checks,
+      unchanged,
+    });
+    search.verdicts.set("passed", 3);
+    for (const number of [1, 2, 3]) search.verdictOfTrial.set(number, "passed");
+    search.coverage.themes.set(restarts.name, 3);
+    search.coverage.rules.set("agreement", 3);
+    search.unchanged = judged;
+    assert.equal(exploreResult(search).verdict, "passed");
+    const removals: [isAskedFor: boolean, remove: () => unknown][] = [
+      [hasTrials, () => search.verdictOfTrial.set(2, "inconclusive")],
+      [hasTrials, () => search.verdictOfTrial.delete(3)],
+      [!hasTrials, () => search.coverage.themes.clear()],
+      [checks.length > 0, () => search.coverage.rules.set("agreement", 0)],
+      [unchanged !== undefined, () => (search.unchanged = { ...judged, verdict: "inconclusive" })],
+    ];
+    let mustDoubt = false;
+    for (const [isAskedFor, remove] of random.shuffle(removals)) {
+      remove();
+      const { verdict, why } = exploreResult(search);
+      assert.ok(verdict === "inconclusive" || !(mustDoubt || isAskedFor), `round ${round}: ${why}`);
+      mustDoubt = verdict === "inconclusive";
+    }
+  }
 });
