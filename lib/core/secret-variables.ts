@@ -54,6 +54,21 @@ export function secretVariables(
   );
 }
 
+/** Matches words that are as long as a password must usually be. Shorter ones are settings, such as `debug`. */
+const PASSPHRASE = /^(?=.{8})[a-z]+([-_ ][a-z]+)*$/i;
+
+/** Returns true if this variable may hold a password of plain words, although its name doesn't say so. */
+export function mayBePassphrase(name: string, value: string): boolean {
+  const words = inWords(name);
+  return (
+    /^\w+$/.test(name) &&
+    PASSPHRASE.test(value) &&
+    !isCommonplace(value) &&
+    !ABOUT_A_SECRET.test(words) &&
+    !PUBLIC_NAME.test(words)
+  );
+}
+
 /** Matches nothing but white space, a path, a filler such as a key of zeros, and what already stands for a secret. */
 const NO_SECRET = /^\s*$|^[.~]?\/[a-z.]+(\/[\w.@-]+)*\/?$|^(0x)?(.)\3{15,}$|^\*+$|^\$[A-Z_]+$|\[(secret|redacted)\b/;
 

@@ -5,6 +5,7 @@ import { type Form, formsOf, SecretMatcher } from "./secret-matcher.ts";
 import {
   isCommonplace,
   isOrdinary,
+  mayBePassphrase,
   maySuggestSecret,
   secretParts,
   secretVariables,
@@ -82,7 +83,12 @@ export class Secrets {
     const settings = settingsIn(data);
     // A seed is public, and a stored run can't be judged without it.
     const holds = (value: string) => settings.some(([key, text]) => key !== "seed" && text.includes(value));
-    const known = this.with(Object.entries(secretVariables(this.#env, (_, value) => holds(value))));
+    // A program gets these texts as its variables and arguments.
+    const passedOn = new Set(settings.flatMap(([key, text]) => (key === key.toUpperCase() ? text : [])));
+    const phrases = Object.entries(this.#env).flatMap(([name, value = ""]): NamedSecret[] =>
+      passedOn.has(value) && mayBePassphrase(name, value) ? [[name, value]] : [],
+    );
+    const known = this.with([...Object.entries(secretVariables(this.#env, (_, value) => holds(value))), ...phrases]);
     return known.with(settings.flatMap(([key, text]) => secretsOfSetting(key, known.#hideDistinct(text))));
   }
 

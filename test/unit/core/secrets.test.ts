@@ -162,3 +162,13 @@ test("a password of plain words is hidden in a scenario's code and in its patche
   const plan = { chain: { deploymentPatch: { db: { login: password } } }, podTemplate: { args: [password] } };
   assert.ok(!JSON.stringify(secrets.hide(plan)).includes(password));
 });
+
+test("plain words from the environment are recorded by name if a node or a service gets them", () => {
+  const secrets = new Secrets({ UPSTREAM: "sunshine", OTHER: "correct-horse", MODE: "staging", KIND: "transactions" });
+  const plan = { nodeEnv: { TARGET: "sunshine", MODE: "staging" }, workloads: [{ kind: "transactions" }] };
+  assert.deepEqual(Object.keys(secrets.withData(plan).withData([["--as", "correct-horse"]]).variables), [
+    "UPSTREAM",
+    "OTHER",
+  ]);
+  assert.deepEqual(secrets.withData(plan).hide(plan).nodeEnv, { TARGET: "[secret:UPSTREAM]", MODE: "staging" });
+});
