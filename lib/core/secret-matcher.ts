@@ -25,6 +25,10 @@ export function formsOf(secret: string | Uint8Array): ReadonlyMap<string, string
     ["form", new URLSearchParams({ v: whole }).toString().slice("v=".length)],
     ["query", whole.replace(/[^!-~]|["#<>']/gu, percentEncoded)],
     ["path", whole.replace(/[^!-~]|["#<>?^`{}]/gu, percentEncoded)],
+    ["login", whole.replace(/[^!-~]|["#<>?^`{}/:;=@[\\\]|]/gu, percentEncoded)],
+    // `console.log` escapes a text within an object like this. It escapes a quote only if the text has all three kinds.
+    ["inspected", inJson(secret).replaceAll('\\"', '"')],
+    ["inspected2", inJson(secret).replaceAll('\\"', '"').replaceAll("'", "\\'")],
     ["shell", secret.replaceAll("'", "'\\''")],
     ["yaml", secret.replaceAll("'", "''")],
     ["compose", inJson(secret).replaceAll("$", "$$$$")],

@@ -19,6 +19,7 @@ import type { Plan } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
 import { positive } from "../plan/bounds.ts";
 import { USUAL_SLOTS } from "../plan/forecast.ts";
+import { hasWrittenLimit } from "../plan/request.ts";
 import { aftermathOf } from "../workloads/faults/aftermath.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
@@ -56,6 +57,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms"],
 
   planning: {
+    lenientDefault: "withinMs",
     falseAlarm: ({ falseAlarm = FALSE_ALARM }, { topology }) => topology.nodes.length * falseAlarm,
     describe({ withinMs, falseAlarm }, plan, forecast) {
       const { slotMs } = plan.consensus;
@@ -151,7 +153,8 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   }),
 
   results: {
-    toJudge: "use at least two nodes",
+    toJudge: "use at least two nodes, and a fault if you set within",
+    isPartial: ({ figures }, plan) => figures["faults"] === 0 && hasWrittenLimit(plan, "convergence"),
     figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
     measure({ plan, judgementOf }) {
       const { slowestMs, longestLagMs, faults, overtaken, converged } = judgementOf("convergence")?.figures ?? {};

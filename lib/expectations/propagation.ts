@@ -27,7 +27,7 @@ import type { Evidence } from "../model/expectation.ts";
 import { fullOccupancy } from "../model/stake.ts";
 import type { Judgement, Violation } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
-import { restatesDefault } from "../plan/request.ts";
+import { hasWrittenLimit } from "../plan/request.ts";
 import { conclude, inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
 import { KnownFaults } from "./judging/known-faults.ts";
 import { casesToProve } from "./judging/limits.ts";
@@ -68,7 +68,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms"],
 
   planning: {
-    lenientDefault: { option: "maxLostPercent", value: USUAL_LOST_PERCENT },
+    lenientDefault: "maxLostPercent",
     falseAlarm: ({ falseAlarm }) => falseAlarm,
     describe: ({ falseAlarm }) => [`every node's blocks reach the chain (false-alarm probability ${falseAlarm})`],
     isMachineTime: () => true,
@@ -160,7 +160,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const blocks = { ...chain, fates, arrivals: () => arrivals };
   const faults = new KnownFaults(evidence);
   // Only the default limit has a margin for losses that may be chance.
-  const findsExcess = options.maxLostPercent !== USUAL_LOST_PERCENT || restatesDefault(evidence.plan, propagation.kind);
+  const findsExcess = options.maxLostPercent !== USUAL_LOST_PERCENT || hasWrittenLimit(evidence.plan, propagation.kind);
   const { unheard: all, excesses } = judgeLostBlocks(evidence, window, blocks, { ...options, findsExcess });
   // If no peer receives a node's blocks, its links aren't reported separately.
   const allDead = judgeLinks(evidence, window, blocks, options).dead.filter(

@@ -262,8 +262,9 @@ function checkMetric(limit: ThresholdLimit, { expectation, figure }: Subject<"fi
   const measured = samples?.length
     ? measureAll(`p${percent ?? 100}`, samples, recorded)
     : recorded !== undefined && measure(recorded);
-  const known = Object.keys(judged.figures).join(", ") || "none";
-  if (!measured) return undecided(samples ? "it has no samples" : `the known figures are ${known}`);
+  const known = Object.keys(judged.figures).join(", ");
+  const unknown = known === "" ? `${expectation} returned no figures` : `the known figures are ${known}`;
+  if (!measured) return undecided(samples ? "it has no samples" : unknown);
   const { value } = measured;
   const checked = checkValue(limit, measured, samples ? (percent ?? null) : null, samples ?? [], context);
   const isEmpty = checked.outcome === "passed" && judged.notJudged;
@@ -286,7 +287,7 @@ function checkSamples(
       of: node === undefined ? atTime(t) : `on ${node} ${atTime(t)}`,
     }));
   const measured = measureAll(over, samples);
-  if (!measured) return undecided(`${component} recorded no samples`);
+  if (!measured) return undecided(`${component} recorded no samples${nodeOf(limit.subject) ? " on that node" : ""}`);
   return checkValue(limit, measured, percentOf(over), samples, context);
 }
 

@@ -21,7 +21,7 @@ import { counted } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement, Violation } from "../model/verdict.ts";
 import { percent, positive } from "../plan/bounds.ts";
-import { restatesDefault } from "../plan/request.ts";
+import { hasWrittenLimit } from "../plan/request.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
 import { outsideOutages } from "./judging/fault-times.ts";
 import { recordApplied } from "./judging/follow-streams.ts";
@@ -94,7 +94,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
   traits: ["seesSymptoms"],
 
   planning: {
-    lenientDefault: { option: "maxDroppedPercent", value: USUAL_DROPPED_PERCENT },
+    lenientDefault: "maxDroppedPercent",
     // Each node is tested for drops and for slow gossip.
     falseAlarm: ({ falseAlarm = FALSE_ALARM }, { topology }) =>
       topology.nodes.length * (falseAlarm + SPREAD_FALSE_ALARM),
@@ -192,7 +192,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const droppers = suspects.filter(({ isProven }) => isProven);
   // Only the default limit has a margin for drops that may be chance.
   const isWritten =
-    maxDroppedPercent !== USUAL_DROPPED_PERCENT || restatesDefault(evidence.plan, transactionInclusion.kind);
+    maxDroppedPercent !== USUAL_DROPPED_PERCENT || hasWrittenLimit(evidence.plan, transactionInclusion.kind);
   const excess = isWritten ? suspects.find(({ doubt }) => doubt)?.doubt : undefined;
   const drops = droppers.flatMap(({ findings }) => findings);
 

@@ -175,8 +175,8 @@ interface Planning<Options> {
    * then never lowered to suit the nodes.
    */
   dependsOnLoad?(options: Options): boolean;
-  /** A default limit that tolerates an excess which may be chance. The same value doesn't, if the user wrote it. */
-  readonly lenientDefault?: { readonly option: string; readonly value: number };
+  /** Names a limit whose default gets the benefit of a doubt. The same value doesn't, if the user wrote it. */
+  readonly lenientDefault?: string;
 }
 
 /** The parts of a check that record evidence while the nodes run, and that lengthen or shorten the run. */

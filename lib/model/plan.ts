@@ -139,8 +139,8 @@ const component = v.object({
   custom: v.boolean(),
   /** Set if the user named a default check that could otherwise stay "not judged". */
   requested: v.optional(v.literal(true)),
-  /** The option that the user wrote with its default value, where a written limit is judged more strictly. */
-  restated: v.optional(v.string()),
+  /** The limit that the user wrote, if the check judges that more strictly than its default. */
+  written: v.optional(v.string()),
 });
 export type PlannedComponent = v.InferOutput<typeof component>;
 

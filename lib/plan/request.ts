@@ -26,9 +26,8 @@ export function withRequest(
     );
     const isNamed = own !== undefined || written.length > 0;
     const needsMark = isNamed && !isRequested(check, kinds) && kind?.results?.toJudge !== undefined;
-    const { option = "", value } = kind?.planning?.lenientDefault ?? {};
-    const isRestated = written.includes(option) && check.options[option] === value;
-    return { ...check, ...(needsMark && { requested: true as const }), ...(isRestated && { restated: option }) };
+    const strict = written.find((option) => option === kind?.planning?.lenientDefault);
+    return { ...check, ...(needsMark && { requested: true as const }), ...(strict && { written: strict }) };
   });
   return { ...plan, expectations };
 }
@@ -37,7 +36,7 @@ export function isRequested({ kind, custom, requested }: PlannedComponent, kinds
   return custom || requested === true || kinds.get(kind)?.comes === "on-request";
 }
 
-/** Returns true if the user wrote a limit of this check with the value that it has by default. */
-export function restatesDefault({ expectations }: Plan, kind: string): boolean {
-  return expectations.some((check) => check.kind === kind && check.restated !== undefined);
+/** Returns true if the user wrote the limit of this check whose default is lenient. */
+export function hasWrittenLimit({ expectations }: Plan, kind: string): boolean {
+  return expectations.some((check) => check.kind === kind && check.written !== undefined);
 }

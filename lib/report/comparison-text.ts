@@ -70,7 +70,8 @@ export function regressionsOf(comparison: Comparison): string[] {
 }
 
 /** Says whether a plan is missing from the baseline, or is only in the baseline. */
-export function oneSidedText({ title, runs }: Comparison): string {
+export function oneSidedText({ title, runs, isUnread }: Comparison): string {
+  if (isUnread) return `a run of ${title} can't be read`;
   return `${title} is ${runs.before.length === 0 ? "not" : "only"} in the baseline`;
 }
 

@@ -16,6 +16,8 @@ export interface Sample {
   readonly plan: Plan;
   readonly verdict: Verdict;
   readonly figures: readonly KeyMetric[];
+  /** The metrics as polling has seen them, if `figures` come from streams. Null if they don't; absent if that is unknown. */
+  readonly polled?: readonly KeyMetric[] | null | undefined;
   /** The test that the run belongs to; absent if the plan has no file. */
   readonly test?: RecordedTest | undefined;
 }
@@ -61,6 +63,8 @@ export interface Comparison {
   readonly changes: readonly Change[];
   /** The metrics that have a tolerance of their own, but that the baseline's runs lack, or measured in another way. */
   readonly lacking?: readonly string[] | undefined;
+  /** Set if this stands for a run whose folder is incomplete, so that its metrics are unknown. */
+  readonly isUnread?: true | undefined;
 }
 
 /** The significance level: a change counts only if its p-value is below this. */
@@ -91,7 +95,11 @@ export function compareRuns(before: readonly Sample[], after: readonly Sample[],
     }));
   const compared = groups.map((group, i) => {
     const baseline = matches[i];
-    const [old, runs] = [baseline?.runs ?? [], group.runs];
+    // Both sides must be measured in the same way, or adding a limit to a scenario would change its latency.
+    const isPolled = [...(baseline?.runs ?? []), ...group.runs].some(({ polled }) => polled === null);
+    const alike = (side: readonly Sample[]) =>
+      side.map((run) => (isPolled && run.polled ? { ...run, figures: run.polled } : run));
+    const [old, runs] = [alike(baseline?.runs ?? []), alike(group.runs)];
     const figures = new Map([...old, ...runs].flatMap((run) => run.figures.map((metric) => [metric.id, metric])));
     const isKnown = (id: string) =>
       old.some((run) => hasDirection(id, run.plan, group.plan) && run.figures.some((one) => one.id === id));
@@ -150,6 +158,12 @@ export function judgeComparisons(comparisons: readonly Comparison[], others: rea
 }
 
 function unmetTolerances(comparisons: readonly Comparison[]): Unmet[] {
+  const unread = comparisons.filter(({ isUnread }) => isUnread);
+  if (unread.length > 0)
+    return unread.map(({ title }) => ({
+      why: `the folder of a run of ${title} is incomplete`,
+      remedy: "free some disk space",
+    }));
   const paired = comparisons.filter((one) => !isOneSided(one));
   if (!paired.some(({ changes }) => changes.some(({ tolerance, outcome }) => tolerance !== null && outcome !== "new")))
     return [{ why: "no figure that has a tolerance is known on both sides" }];

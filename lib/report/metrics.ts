@@ -178,7 +178,7 @@ export function keyMetrics(
     blocks: of("liveness", "blocks") ?? blocksIn(events),
     throughput: included !== undefined && loadMs ? (1_000 * included) / loadMs : undefined,
     p50,
-    p95: of("transaction-inclusion", "inclusionP95Ms") ?? (p50 === undefined ? undefined : p95In(events)),
+    p95: of("transaction-inclusion", "inclusionP95Ms") ?? (p50 === undefined ? undefined : latencyIn(events, 95)),
     p99: of("transaction-inclusion", "inclusionP99Ms"),
     recovery: of("convergence", "faults") === undefined ? healingIn(events) : of("convergence", "slowestMs"),
   };
@@ -201,17 +201,29 @@ function blocksIn(events: readonly RunEvent[]): number | undefined {
   return opened && closed && closed.height > 0 ? closed.height - opened.height : undefined;
 }
 
-function p95In(events: readonly RunEvent[]): number | undefined {
+/**
+ * Returns a run's metrics with the latencies that polling alone has seen. A run with a limit on latency reads the
+ * nodes' streams, which show each block sooner.
+ */
+export function asPolled(metrics: readonly KeyMetric[], events: readonly RunEvent[]): readonly KeyMetric[] {
+  const polls = events.filter(({ type }) => type !== "block.applied");
+  return metrics.map((metric) => {
+    const value = /^p\d+$/.test(metric.id) ? latencyIn(polls, Number(metric.id.slice(1))) : undefined;
+    return value === undefined ? metric : { ...metric, value, text: valueText(value, metric.unit) };
+  });
+}
+
+function latencyIn(events: readonly RunEvent[], percent: number): number | undefined {
   const search = findWindow(events);
   if (!("window" in search)) return undefined;
   const included = foldTransactions(events, search.window.closedSeq).filter(
     ({ invalid, startedAt, block }) => invalid === null && startedAt !== null && block !== null,
   );
-  const p95 = latencyMetrics(
+  const latency = latencyMetrics(
     included.map((life) => latencyOf(life, events)),
     [95],
-  )["inclusionP95Ms"];
-  return typeof p95 === "number" ? p95 : undefined;
+  )[`inclusionP${percent}Ms`];
+  return typeof latency === "number" ? latency : undefined;
 }
 
 function healingIn(events: readonly RunEvent[]): number | undefined {

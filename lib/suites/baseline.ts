@@ -5,8 +5,9 @@ import { few } from "../expectations/diagnosis/words.ts";
 import { readEventsSoFar } from "../host/run-folder/event-file.ts";
 import { counted } from "../model/evidence/text.ts";
 import { withProofs } from "../plan/proofs.ts";
+import type { Ended } from "../report/command-result.ts";
 import { type Comparison, compareRuns, judgeComparisons, type Sample, type Tolerances } from "../report/comparison.ts";
-import { keyMetrics, stepsTime } from "../report/metrics.ts";
+import { asPolled, keyMetrics, stepsTime } from "../report/metrics.ts";
 import { printable } from "../report/printable.ts";
 import { readReport } from "../runner/record/run-report.ts";
 import { hasLastingName } from "../scenario/suite/identity.ts";
@@ -46,15 +47,16 @@ export function samplesOf({ folders, isRun }: Side, warn: Warn): StoredSample[] 
     const test = file === undefined ? undefined : { file, name, title: report.title ?? lock.plan.name, digest };
     // A committed baseline may omit the large event file. It then has fewer metrics.
     const stream = join(folder, "events.ndjson");
-    const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
+    const { events, ended } = existsSync(stream) ? readEventsSoFar(stream) : { events: [], ended: report.events };
+    if (!ended) return leave(folder);
     // Compare runs by the kind of proofs that they actually used, not by the kind that their plan asked for.
     const plan = withProofs(lock.plan, report.nodeProgram?.proofs);
-    return [
-      { folder, runId, verdict, test, plan, figures: [...keyMetrics(report, events, plan), ...stepsTime(report)] },
-    ];
+    const figures = [...keyMetrics(report, events, plan), ...stepsTime(report)];
+    const polled = events.some(({ type }) => type === "block.applied") ? asPolled(figures, events) : null;
+    return [{ folder, runId, verdict, test, plan, figures, ...(events.length > 0 && { polled }) }];
   });
   if (left.length > 0 && !isRun) {
-    warn(printable(`the comparison leaves out ${counted(left.length, "run")} that broke off: ${few(left)}`));
+    warn(printable(`the comparison leaves out ${counted(left.length, "run")} without a complete record: ${few(left)}`));
   }
   warnOfTwins(samples, warn);
   return samples;
@@ -85,7 +87,7 @@ export interface Baseline {
    */
   check(names: readonly string[], isShared: boolean): void;
   /** Compares the runs of the command. Returns nothing if the baseline has none of them. */
-  compare(runs: readonly { readonly folder: string }[]): readonly Comparison[];
+  compare(runs: readonly Pick<Ended, "folder" | "name" | "verdict">[]): readonly Comparison[];
   /** Returns the runs that cause these comparisons not to pass. */
   fallenShort<Run extends { readonly folder: string }>(runs: readonly Run[], comparisons: readonly Comparison[]): Run[];
   /** Returns the `--baseline` and tolerance flags for a scenario; undefined if the baseline has no run of it. */
@@ -117,18 +119,26 @@ export function baselineOf(
       );
     },
     compare(ended) {
-      const runs = samplesOf({ folders: ended.map(({ folder }) => folder), isRun: false }, warn);
+      // A simulation has a verdict even if a full disk has cut its folder short.
+      const isWhole = ({ folder }: Pick<Ended, "folder">) =>
+        ["events.ndjson", "plan.lock.json"].every((name) => existsSync(join(folder, name)));
+      const runs = samplesOf({ folders: ended.filter(isWhole).map(({ folder }) => folder), isRun: false }, warn);
+      const read = new Set(runs.map(({ folder }) => folder));
+      const unread = ended
+        .filter(({ folder, verdict }) => !read.has(folder) && verdict !== "error" && verdict !== "interrupted")
+        .map(({ name }) => unreadRun(name));
       // Only warn if the baseline has none of these scenarios, because a shard may get only scenarios that were added
       // later.
       if (!runs.some(({ plan }) => known.has(plan.name))) {
         if (runs.length > 0) warn("the baseline has none of these scenarios, so nothing was compared");
-        return [];
+        return unread;
       }
       // Don't report a scenario as missing if another shard runs it.
       const shared = new Set(samples.filter(({ plan }) => elsewhere.has(plan.name)).map(({ runId }) => runId));
-      return compareRuns(samples, runs, tolerances).filter(
+      const compared = compareRuns(samples, runs, tolerances).filter(
         ({ runs: { before, after } }) => after.length > 0 || !before.some((runId) => shared.has(runId)),
       );
+      return [...compared, ...unread];
     },
     fallenShort(runs, comparisons) {
       const { verdict } = judgeComparisons(comparisons);
@@ -144,5 +154,16 @@ export function baselineOf(
         .map(({ folder }) => `--baseline=${folder}`);
       return own.length === 0 ? undefined : [...own, ...toleranceFlags];
     },
+  };
+}
+
+function unreadRun(title: string): Comparison {
+  return {
+    title,
+    runs: { before: [], after: [] },
+    plan: [],
+    failed: { before: 0, after: 0 },
+    changes: [],
+    isUnread: true,
   };
 }

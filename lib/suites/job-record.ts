@@ -43,6 +43,7 @@ const comparison: v.GenericSchema<unknown, Comparison> = v.object({
   failed: sides(v.number()),
   changes: v.array(change),
   lacking: v.optional(v.array(v.string())),
+  isUnread: v.optional(v.literal(true)),
 });
 
 const skippedTest: v.GenericSchema<unknown, Skipped> = v.object({

@@ -18,6 +18,7 @@ import { junitDocument } from "../../lib/report/junit.ts";
 import { recheck } from "../../lib/runner/record/recheck.ts";
 import { deciding, type RunReport } from "../../lib/runner/record/run-report.ts";
 import { repeats } from "../support/repeats.ts";
+import { simulate } from "../support/simulate.ts";
 import { assertPassed, mesh, simulateSteps } from "../support/steps.ts";
 import { paper } from "../unit/report/fixture.ts";
 
@@ -38,6 +39,12 @@ test("a named leadership check doesn't pass while a node with stake has made no 
   const idle = mesh().topologyWith((t) => t.validators(5).nodeConfigPatch(1, { misbehave: { kind: "stop-leading" } }));
   assert.match((await toHeight(5, idle.expect("leadership"))).report.why, /^leadership: asked for, but not judged/);
   assertPassed(await toHeight(40, mesh().expect("leadership")));
+});
+
+test("a limit on the time to converge doesn't pass without a fault, but the check without one does", async () => {
+  const calm = (limit = {}) => simulate(mesh().expectConvergence(limit).withRunDuration("30s").build(), { seed: "1" });
+  assertPassed(await calm());
+  assert.deepEqual((await calm({ within: "10s" })).report.decidedBy, ["convergence"]);
 });
 
 test("a custom check that examined nothing makes its run inconclusive", async () => {

@@ -121,8 +121,7 @@ function checkFiles({ positionals }: Arguments): void {
 
 async function list(args: Arguments, context: CliContext): Promise<void> {
   const other = ["last-failed", "shard"].find(args.has);
-  if (other)
-    throw optionError(`--list can't be used with --${other}`, "Only a command that runs tests knows these runs.");
+  if (other) throw optionError(`--list can't be used with --${other}`, "Remove one of them.");
   checkFiles(args);
   const { listTests } = await import("../planning/list-tests.ts");
   await listTests(args, builtIn(nodeBinaryOf(args)).registry, context);

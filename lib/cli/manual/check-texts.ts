@@ -722,7 +722,7 @@ export const CHECK_TEXTS: Readonly<Record<ExpectationName, CheckText>> = {
     ],
     misses: [
       "If a second fault begins before the nodes have converged, only the recovery from the second fault is timed.",
-      'With the tie-break rule `"first-seen"`, the time that nodes spend on equally long branches doesn\'t count. The result is inconclusive if no fault took effect and ended, or if the run ended before the time limit.',
+      'With the tie-break rule `"first-seen"`, the time that nodes spend on equally long branches doesn\'t count. The result is inconclusive if the scenario has faults or sets `within`, but no fault took effect and ended. It also is if the run ended before the time limit.',
     ],
     violations: [
       { kinds: ["not-converged"], meaning: "The nodes didn't share one chain soon enough after a fault." },

@@ -44,6 +44,11 @@ const MALFORMED: ThresholdRefusal = {
   hint: 'Write "transaction-inclusion.inclusionP99Ms < 10s", "max(mempool_transactions_pending) <= 100", "max(resources.residentMiB) < 300" or, for a metric of a custom workload "reads", "p99(reads.readMs) < 200ms".',
 };
 
+const ODD_FILTER: ThresholdRefusal = {
+  message: "has a label filter that thresholds don't support",
+  hint: 'Write each label as name="value", with double quotes. For != and =~, use expectPromql.',
+};
+
 /** The reason why a text is not a valid threshold. */
 interface ThresholdRefusal {
   readonly message: string;
@@ -85,7 +90,7 @@ export function readSubject(written: string): ThresholdSubject | ThresholdRefusa
   if (!functions.includes(over) && percentOf(over) === null) {
     return notFound(`uses the unknown function ${over}`, over, functions);
   }
-  if (component === "") return { kind: "metric", over, metric: argument };
+  if (component === "") return parseSelector(argument) ? { kind: "metric", over, metric: argument } : ODD_FILTER;
   if (!isOfNodes) return { kind: "sample", over, component, metric: member };
   const measure = USAGE_MEASURES.find((one) => one === member);
   if (!measure) return notFound(`uses the unknown measure resources.${member}`, member, USAGE_MEASURES);

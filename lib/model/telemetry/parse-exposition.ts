@@ -25,7 +25,10 @@ export function parseExposition(text: string): readonly NamedSample[] {
  * Reads a metric's name with optional labels: `http_responses_total{status="500"}`. Returns null when it is malformed.
  */
 export function parseSelector(text: string): Pick<NamedSample, "name" | "labels"> | null {
-  return parseExposition(`${text} 0`)[0] ?? null;
+  const [, , labels = ""] = LINE.exec(`${text} 0`) ?? [];
+  // A filter that is only read in part would count other series than the user means.
+  const unread = labels.replace(new RegExp(LABEL, "gy"), "");
+  return unread.trim() === "" ? (parseExposition(`${text} 0`)[0] ?? null) : null;
 }
 
 function parseLabels(text: string): Readonly<Record<string, string>> {

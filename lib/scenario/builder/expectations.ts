@@ -114,7 +114,7 @@ export function addLogRules(draft: Draft, patterns: LogPatterns, at: Site): void
   const { nodes = null } = given;
   const isList = Array.isArray(nodes) && nodes.length > 0 && nodes.every((name) => typeof name === "string");
   if (nodes !== null && !isList) {
-    const message = `expectLog: nodes is ${shown(nodes)}, not a list of names`;
+    const message = `expectLog: nodes is ${Array.isArray(nodes) && nodes.length === 0 ? "empty" : `${shown(nodes)}, not a list of names`}`;
     return part.refuse(message, 'Write a list such as ["validator-0"].');
   }
   const hint = "Write expectLog({ mustNot: /panic/i }) or expectLog({ must: /Online/ }).";

@@ -27,12 +27,17 @@ export function unmetBy(search: Exploration): Unmet[] {
   const ofSaved = files.map((file) => ({ why: `${file} couldn't be judged` }));
   if (search.isSpare) return ofSaved;
 
-  const checks = (options.checks ?? []).filter((name) => coverage.rules.get(name) === 0);
+  // The unjudged trials are reason enough if there are no others.
+  const isAnyJudged = search.verdicts.has("passed") || search.verdicts.has("failed");
+  const checks = (isAnyJudged ? (options.checks ?? []) : []).filter((name) => coverage.rules.get(name) === 0);
   return [
     ...unjudgedTrials(search),
     // With shards, only `summary` can tell which states no trial has reached.
     ...(options.shard.count === 1 ? unreachedStates(coverage.sometimes) : []),
-    ...checks.map((name) => ({ why: `no trial judged the check ${name}`, remedy: "nomos-run run says what it needs" })),
+    ...checks.map((name) => ({
+      why: `no trial judged the check ${name}`,
+      remedy: "run the scenario once to see what it needs",
+    })),
     ...ofSaved,
     ...(options.unchanged && !(unchanged && isDecided(unchanged))
       ? [
@@ -61,7 +66,7 @@ function unjudgedTrials(search: Exploration): Unmet[] {
   const numbers = few(open.toSorted((a, b) => a - b).map(String));
   const unjudged = {
     why: `${open.length === 1 ? "trial" : "trials"} ${numbers} couldn't be judged`,
-    remedy: "--trials needs each trial, and --budget only most",
+    remedy: "--budget in place of --trials allows that",
   };
   const missing = {
     why: `the search ended after ${counted(search.trials, "trial")}`,

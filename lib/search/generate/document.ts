@@ -50,13 +50,13 @@ export function documentOf(plan: Plan, original: WrittenDocument | undefined, re
     without: [],
   };
   const automatic = automaticExpectations(bare, !plan.customNodeKind);
-  const written = plan.expectations.flatMap(({ requested, restated, ...component }) => {
+  const written = plan.expectations.flatMap(({ requested, written: limit, ...component }) => {
     const kind = registry.expectations.get(component.kind);
     if (component.custom || !kind) return [component];
     const given = automatic.find(({ name }) => name === component.name);
     const ofChain = nodeKind && kind.planning?.defaults?.(plan, nodeKind);
     const usual = Object.entries({ ...defaultsOf(kind.options), ...given?.options, ...ofChain });
-    const options = changed(component.options, Object.fromEntries(usual.filter(([name]) => name !== restated)));
+    const options = changed(component.options, Object.fromEntries(usual.filter(([name]) => name !== limit)));
     return given && !requested && Object.keys(options).length === 0 ? [] : [{ ...component, options }];
   });
   const without = automatic

@@ -54,6 +54,11 @@ test("a simulation reaches its verdict on a full disk, and still reads its nodes
     assert.match(stderr, /the disk is full: .* The verdict holds/);
     assert.deepEqual(readReport(join(small, "latest")).decidedBy, ["logs"]);
     assert.doesNotMatch(readFileSync(join(small, "latest/events.ndjson"), "utf8"), /run\.ended/);
+    const healthy = [writeScenario(cwd, "healthy", ""), ...SIM];
+    await nomosRun(t, [...healthy, "--out", "baseline"], { cwd });
+    const compared = await nomosRun(t, [...healthy, "--out", small, "--baseline", "baseline"], { cwd });
+    assert.equal(compared.code, 2, compared.stdout + compared.stderr);
+    assert.match(compared.stdout, /the folder of a run of healthy is incomplete/);
   } finally {
     execFileSync("umount", [small]);
   }

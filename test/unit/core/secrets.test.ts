@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { inspect } from "node:util";
 import { hiddenVariables, Secrets } from "../../../lib/core/secrets.ts";
 
 const PLAIN = "CANARY-0123456789";
@@ -171,4 +172,13 @@ test("plain words from the environment are recorded by name if a node or a servi
     "OTHER",
   ]);
   assert.deepEqual(secrets.withData(plan).hide(plan).nodeEnv, { TARGET: "[secret:UPSTREAM]", MODE: "staging" });
+});
+
+test("a password with quotes and backslashes is hidden in a printed object and in a URL's login", () => {
+  for (const password of ['Xk9"mQ2\\vL7pw', "p@ss\"w<o>rd&x'y\\z 9", "a'b\"c`d\\e7Qx2Vb9"]) {
+    const { hide } = new Secrets({ DB_PASSWORD: password });
+    const url = Object.assign(new URL("https://app@db.test/"), { password });
+    assert.match(hide(inspect({ password })), /^{ password: .\[secret:DB_PASSWORD:?\w*\]. }$/);
+    assert.match(hide(url.password), /^\[secret:DB_PASSWORD:?\w*\]$/);
+  }
 });

@@ -13,6 +13,13 @@ const start = async () => undefined;
 const judge = () => ({ outcome: "passed", summary: "" });
 
 const CASES: readonly (readonly [message: string, change: (s: Unchecked) => unknown])[] = [
+  ...["status=500", "status='500'", 'status!="200"', 'path="/",status=~"5.."'].map(
+    (filter) =>
+      [
+        "has a label filter that thresholds don't support",
+        (s: Unchecked) => s.expectThreshold(`increase(http_responses_total{${filter}}) == 0`),
+      ] as const,
+  ),
   [
     "a node can join only once",
     (s) => s.chaosWith((c: Unchecked) => c.join({ at: "10s", every: "30s", targets: "validator-3" })),

@@ -248,3 +248,9 @@ test("a baseline comparison passes only within its tolerance, and the command, t
   }
   assert.equal(seen.size, 3);
 });
+
+test("latencies from streams are compared as polling saw them, if the other side only polled", () => {
+  const streamed = runs("a", [1_000]).map((run) => ({ ...run, polled: [{ ...P50, value: 1_300 }] }));
+  const polled = runs("a", [1_300]).map((run) => ({ ...run, polled: null }));
+  assert.deepEqual([outcome(streamed, polled), outcome(polled, streamed)], ["same", "same"]);
+});
