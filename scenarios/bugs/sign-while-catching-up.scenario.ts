@@ -9,6 +9,7 @@ const HEIGHT = 20;
  * Each newcomer is one chance. A signature must take longer than the download of a few blocks, as a real proof does.
  */
 export default scenario("sign-while-catching-up")
+  .needs("real-nodes", "open-notes")
   .topologyWith((t) => t.validators(13).startedBySteps().stake(0, 1_000_000).securityParam(2).activeSlotCoeff(0.5))
   .steps(async ({ nodes: [leader, ...newcomers], expect, ctx }) => {
     await leader.start();
