@@ -55,7 +55,9 @@ export function secretVariables(
 }
 
 /** Matches words that are as long as a password must usually be. Shorter ones are settings, such as `debug`. */
-const PASSPHRASE = /^(?=.{8})[a-z]+([-_ ][a-z]+)*$/i;
+const PASSPHRASE = /^(?=.{8})[a-z]+([- ][a-z]+)*$/i;
+/** Names of variables whose words many programs share, such as `production` or `localhost`. */
+const SETTING_NAME = /(^|_)(env|host|mode|db|network|level|region|profile)$/i;
 
 /** Returns true if this variable may hold a password of plain words, although its name doesn't say so. */
 export function mayBePassphrase(name: string, value: string): boolean {
@@ -65,7 +67,8 @@ export function mayBePassphrase(name: string, value: string): boolean {
     PASSPHRASE.test(value) &&
     !isCommonplace(value) &&
     !ABOUT_A_SECRET.test(words) &&
-    !PUBLIC_NAME.test(words)
+    !PUBLIC_NAME.test(words) &&
+    !SETTING_NAME.test(words)
   );
 }
 

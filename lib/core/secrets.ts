@@ -100,6 +100,12 @@ export class Secrets {
       .sort();
   }
 
+  /** Adds the variables that the placeholders of a stored value name, so that they are hidden again. */
+  withNamedBy(stored: unknown): Secrets {
+    const named = hiddenVariables(stored).map((name): NamedSecret => [name, this.#valueOf(name)]);
+    return this.with(named.filter(([, value]) => value !== ""));
+  }
+
   /** Adds secrets. Returns the same object if it has them all. */
   with(more: readonly NamedSecret[]): Secrets {
     const known = new Set(Object.values(this.variables));
@@ -175,7 +181,7 @@ export class Secrets {
   /** A run folder is untrusted input, so its placeholders may read only variables that would be hidden again. */
   #valueOf(name: string): string {
     const value = this.#env[name] ?? "";
-    const isSecret = maySuggestSecret(name) || this.variables[name] === value;
+    const isSecret = maySuggestSecret(name) || mayBePassphrase(name, value) || this.variables[name] === value;
     return isSecret || name in secretVariables({ [name]: value }, () => true) ? value : "";
   }
 }

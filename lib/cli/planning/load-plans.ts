@@ -71,7 +71,9 @@ function adopted(loaded: LoadedScenario, variables: FileVariables, context: CliC
   // The file of a finding has placeholders for the secrets that it can't read from a variable as they are.
   const document = ownSecrets(context.env).reveal(plan.document, "this scenario");
   const { setup: _setup, ...data } = document;
-  keepSecrets((known) => known.with(taskSecrets(plan.customs.tasks.values(), context.env)).withData(data));
+  keepSecrets((known) =>
+    known.with(taskSecrets(plan.customs.tasks.values(), context.env)).withNamedBy(plan.document).withData(data),
+  );
   return Object.assign(loaded, {
     plan: document === plan.document ? plan : writtenPlan({ ...plan, document }),
     variables,

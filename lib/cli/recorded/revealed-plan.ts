@@ -11,7 +11,7 @@ import { keepSecrets, ownSecrets } from "../own-secrets.ts";
  */
 export function revealedPlan({ plan }: Pick<PlanLock, "plan">, { env, errors }: CliContext): Plan {
   const revealed = ownSecrets(env).reveal(plan, "the run's plan");
-  keepSecrets((known) => known.withCode(hiddenVariables(plan)));
+  keepSecrets((known) => known.withNamedBy(plan));
   if (revealed !== plan) notesTo(errors).info(`the run's plan takes secrets from ${hiddenVariables(plan).join(", ")}`);
   return revealed;
 }

@@ -250,7 +250,9 @@ async function runJob(
   const asTrial = without((one) => leavesTrialDecided(one, customs));
   const unstarted = judgesStart ? startFailure(report, events) : null;
   // A search varies and shrinks scenarios, so it asks for evidence of their checks from its trials as a whole.
-  const whole = (isTrial ? asTrial : !bisect && without(isUnmet)) || {
+  // `bisect` needs them all, unless it asks about one check.
+  const needsAll = bisect && bisect.expectation === undefined;
+  const whole = (isTrial ? asTrial : !needsAll && without(isUnmet)) || {
     ...report,
     verdict: unstarted ? "failed" : report.verdict,
   };

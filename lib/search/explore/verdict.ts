@@ -28,8 +28,7 @@ export function unmetBy(search: Exploration): Unmet[] {
   if (search.isSpare) return ofSaved;
 
   // The unjudged trials are reason enough if there are no others.
-  const isAnyJudged = search.verdicts.has("passed") || search.verdicts.has("failed");
-  const checks = (isAnyJudged ? (options.checks ?? []) : []).filter((name) => coverage.rules.get(name) === 0);
+  const checks = (hasJudged(search) ? (options.checks ?? []) : []).filter((name) => coverage.rules.get(name) === 0);
   return [
     ...unjudgedTrials(search),
     // With shards, only `summary` can tell which states no trial has reached.
@@ -50,17 +49,15 @@ export function unmetBy(search: Exploration): Unmet[] {
   ];
 }
 
+const hasJudged = ({ verdicts }: Exploration) => verdicts.has("passed") || verdicts.has("failed");
+
 function unjudgedTrials(search: Exploration): Unmet[] {
   if (search.trials === 0) return [{ why: "no trial ended in time", remedy: "use a larger --budget" }];
   const { options, verdictOfTrial, lackingTrials } = search;
   const open = [...verdictOfTrial].flatMap(([number, verdict]) =>
     verdict === "passed" || verdict === "failed" || lackingTrials.has(number) ? [] : number,
   );
-  if (
-    ![...verdictOfTrial.values()].some((verdict) => verdict === "passed" || verdict === "failed") &&
-    open.length === 0
-  )
-    return [{ why: "no trial could be judged" }];
+  if (!hasJudged(search) && open.length === 0) return [{ why: "no trial could be judged" }];
   if (options.trials === Infinity)
     return 2 * open.length > search.trials - lackingTrials.size ? [{ why: "most trials couldn't be judged" }] : [];
   const numbers = few(open.toSorted((a, b) => a - b).map(String));

@@ -172,6 +172,10 @@ test("plain words from the environment are recorded by name if a node or a servi
     "OTHER",
   ]);
   assert.deepEqual(secrets.withData(plan).hide(plan).nodeEnv, { TARGET: "[secret:UPSTREAM]", MODE: "staging" });
+  const [stored, later] = [secrets.withData(plan).hide(plan), new Secrets({ UPSTREAM: "sunshine" })];
+  assert.deepEqual(later.reveal(stored, "the plan"), plan);
+  assert.equal(later.withNamedBy(stored).hide("as sunshine"), "as [secret:UPSTREAM]");
+  assert.ok(new Secrets({ NODE_ENV: "production" }).withData({ NODE_ENV: "production" }).isEmpty);
 });
 
 test("a password with quotes and backslashes is hidden in a printed object and in a URL's login", () => {
