@@ -41,6 +41,7 @@ import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { eventsByType, loadOf } from "./chain-rules/facts.ts";
 import { readLog } from "./chain-rules/observe.ts";
+import { chainRules } from "./chain-rules.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -105,7 +106,7 @@ export const compatibility: BuiltInExpectation<typeof schema> = {
       await recordComplaints(ctx);
       // The check `chain-rules` reads from the logs which chain each start has loaded, unless it is switched off.
       const { protocol } = ctx.nodeKind;
-      if (!protocol || ctx.plan.expectations.some(({ kind }) => kind === "chain-rules")) return;
+      if (!protocol || ctx.plan.expectations.some(({ kind }) => kind === chainRules.kind)) return;
       for (const { planned } of ctx.cluster.nodes()) readLog(ctx, protocol, planned.name);
     },
   },
@@ -216,7 +217,7 @@ function discardedChain(change: ProgramChange, events: readonly RunEvent[]): Def
   const loaded = logged ?? first.height;
   // Real nodes have known bugs that lose some of the newest blocks, but a chain without final blocks may not vanish.
   if (!isAnew && loaded >= Math.max(final, Math.min(1, stored.height))) return null;
-  const what = final > 0 ? `final block at height ${final}` : `${counted(stored.height, "block")}`;
+  const what = final > 0 ? `final block at height ${final}` : counted(stored.height, "block");
   const how = loaded >= final && isAnew ? "no final block" : `a chain of height ${loaded}`;
   const text = `${node} lost its ${what} in ${changeText(change)}: it started with ${how}`;
   return { t, nodes: [node], text, isCertain: true };

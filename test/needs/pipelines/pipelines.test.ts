@@ -77,7 +77,7 @@ test("the GitHub workflow passes the linters, and its commands run the scenarios
   const artifacts = scratch(t);
   const runJob = async (job: { env?: Step["env"]; steps: Step[] }, shard: number) => {
     const cwd = checkout(t, root);
-    const values: Record<string, unknown> = {
+    const values: Record<string, string | number> = {
       "vars.NOMOS_RUN_URL": addressOf(EXECUTABLE),
       "matrix.shard": shard,
       "strategy.job-total": shards.length,

@@ -29,8 +29,9 @@ export const join: FaultKind<OptionsOf<typeof fields>> = {
   joins: true,
   links: null,
 
-  checkWritten({ targets, everyMs, minDelayMs }, nodes) {
-    if (everyMs !== null || minDelayMs !== null)
+  checkWritten({ targets, atMs, everyMs, minDelayMs }, nodes) {
+    // Without `at`, an interval gives the time of the one join.
+    if (atMs !== null && (everyMs ?? minDelayMs) !== null)
       return [
         {
           code: "NR-PLAN-IMPOSSIBLE",
