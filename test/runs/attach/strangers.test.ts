@@ -7,6 +7,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { it, type TestContext } from "node:test";
+import { freePort } from "../../support/free-port.ts";
 import { nomosRun, readReport, scratch } from "../../support/program.ts";
 import { variants } from "../../support/repeats.ts";
 
@@ -50,9 +51,8 @@ export default scenario("watch").topologyWith((t) => t.networkStar().validators(
   t.after(() => python.kill("SIGKILL"));
   const [line] = (await once(createInterface(python.stdout), "line")) as [string];
 
-  const closed = createServer();
-  const closedAt = await serve(t, closed);
-  await new Promise((resolve) => closed.close(resolve));
+  // The kernel could give a port that it has just chosen to one of the servers below.
+  const closedAt = `http://127.0.0.1:${await freePort()}`;
   const json = (body: unknown) => createHttp((_, answer) => answer.end(JSON.stringify(body)));
   const usual: Stranger[] = [
     ["a web server", /http:\/\/[\d.:]+/.exec(line)?.[0] ?? "", /NR-NODE-STATUS: .*404: .*<!DOCTYPE/],
