@@ -4,6 +4,7 @@ import { largest } from "../core/statistics/extremes.ts";
 import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { costlyProof } from "../model/evidence/folds/proving.ts";
 import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
+import type { Evidence } from "../model/expectation.ts";
 import { blendDelaySlots } from "../model/node/chain-definition.ts";
 import { panicsOf } from "../model/node/node-stop.ts";
 import type { Violation } from "../model/verdict.ts";
@@ -52,12 +53,9 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
     const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
     const slowestMs = largest(stops.map(({ ms }) => ms));
-    // A slow proof can delay some stops, but it can't explain a build that had to be killed at every stop.
-    const neverStops = stops.length > 1 && stops.every(({ outcome }) => outcome === "killed");
-    // With Blend, nodes make proofs all the time, however quick each is. A panic shows that the node had begun its exit.
-    const mayBeProving = ({ panic }: Stop) =>
-      !neverStops && (costlyProof(events) !== undefined || (panic !== undefined && blendDelaySlots(evidence.plan) > 0));
-    const violations = stops.flatMap((stop) => findViolations(stop, stop.seq > judgedAt, withinMs, mayBeProving(stop)));
+    const violations = stops.flatMap((stop) =>
+      findViolations(stop, stop.seq > judgedAt, withinMs, () => mayWaitForProof(stop, stops, evidence)),
+    );
     const all = counted(stops.length, violations.length === 0 ? "clean stop" : "stop");
     const when = atEnd === stops.length ? "all" : atEnd || "none";
     return judgeViolations(evidence, {
@@ -83,7 +81,18 @@ export function judgedStops(events: readonly RunEvent[]): Stop[] {
     .filter(({ node, start }) => answered.has(`${node} ${start}`));
 }
 
-function findViolations(stop: Stop, atEnd: boolean, withinMs: number | null, mayBeProving: boolean): Violation[] {
+/** Returns true if a node that had to be killed had reached its exit, where a proof under way can hold it up. */
+function mayWaitForProof({ panic, wasServing }: Stop, all: readonly Stop[], { events, plan }: Evidence): boolean {
+  const ended = all.filter(({ outcome }) => outcome !== "killed");
+  // A slow proof can delay some stops, but it can't explain a build that had to be killed at every stop.
+  if (wasServing || (all.length > 1 && ended.length === 0)) return false;
+  // A panic shows that the node had begun its exit. With Blend, nodes make proofs all the time, however quick each is.
+  if (panic) return costlyProof(events) !== undefined || blendDelaySlots(plan) > 0;
+  const isPanicDue = ended.length > 0 && ended.every((stop) => stop.panic);
+  return !isPanicDue && costlyProof(events) !== undefined;
+}
+
+function findViolations(stop: Stop, atEnd: boolean, withinMs: number | null, mayBeProving: () => boolean): Violation[] {
   const { node, t, ms, asked, outcome, code, signal } = stop;
   const request = `${asked} ${atEnd ? "at the end of the run" : atTime(t - ms)}`;
   const found = (kind: string, text: string, fields: Violation["fields"] = {}) => ({
@@ -112,7 +121,7 @@ function findViolations(stop: Stop, atEnd: boolean, withinMs: number | null, may
   const late = { lateSinceMs: t - ms };
   if (outcome === "killed") {
     const text = `was still running ${seconds(ms)} after ${request}, and was killed`;
-    return [...panics, { ...found("no-stop", text, { mayBeProving }), ...late }];
+    return [...panics, { ...found("no-stop", text, { mayBeProving: mayBeProving() }), ...late }];
   }
   if (withinMs === null || ms <= withinMs) return panics;
   const text = `took ${duration(ms)} to stop after ${request}; at most ${formatDuration(withinMs)} allowed`;

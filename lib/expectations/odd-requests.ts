@@ -91,7 +91,7 @@ const EXIT = "exit-on-request";
 function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Violation | null {
   const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
-  const { isMalformed = false, n, asTipMoved } = asked;
+  const { isMalformed = false, n, asTipMoved, hasFreeNote } = asked;
   const fields = {
     route,
     field,
@@ -124,7 +124,10 @@ function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllow
     return finding("no-answer", `didn't answer ${what} within ${formatDuration(ANSWER_MS)}`, { lateSinceMs: sentAt });
   }
   if (status === null) return finding("connection-dropped", `dropped the connection on ${what}`);
-  if (status >= 500 && !asked.isRefusal) return finding("status-5xx", `answered ${what} with ${status}: ${said}`);
+  if (status >= 500 && !asked.isRefusal) {
+    const more = { fields: { ...fields, mayLackNotes: !hasFreeNote } };
+    return finding("status-5xx", `answered ${what} with ${status}: ${said}`, more);
+  }
   return isWronglyAccepted(asked) ? finding("malformed-accepted", `answered ${what} with ${status}`) : null;
 }
 

@@ -84,6 +84,8 @@ export interface RouteSample {
    * few.
    */
   readonly isCostly?: true;
+  /** Set if a node pays for the request with a note of the wallet, which it may keep reserved even after a refusal. */
+  readonly spendsNote?: true;
   /** Set if the answer is a stream with one value per line. */
   readonly lines?: "finite" | "endless";
   /**

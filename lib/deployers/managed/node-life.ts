@@ -43,8 +43,8 @@ export class NodeLife {
   /** Resolves when the node has ended and all listeners have been called. */
   readonly #over: Promise<void>;
   #isOver = false;
-  /** Set once the node was asked to stop. `isOverdue` says that its grace period has run out. */
-  #request: { readonly at: number; isOverdue: boolean } | undefined;
+  /** Set once the node was asked to stop. `overdue` is set once its grace period has run out. */
+  #request: { readonly at: number; overdue?: Pick<NodeStop, "wasServing"> } | undefined;
 
   constructor(options: NodeLifeOptions) {
     this.start = options.start;
@@ -85,26 +85,27 @@ export class NodeLife {
    */
   async stop(signal?: AbortSignal): Promise<void> {
     const { clock, stopping } = this.#options;
-    const request = { at: clock.now(), isOverdue: false };
+    const request = { at: clock.now() };
     this.#request = request;
     await this.#signal(stopping.signal, "stop");
     // A paused process receives the signal only after it resumes.
     if (await this.isPaused()) await this.#options.started.signal("SIGCONT");
     if (await this.endsWithin(stopping.graceMs, signal)) return;
-    request.isOverdue = true;
+    const wasServing = await this.client.info({ timeoutMs: CALL_TIMEOUT_MS }).then(Boolean, () => false);
+    this.#request = { ...request, overdue: wasServing ? { wasServing } : {} };
     await this.kill();
   }
 
   /** Describes how the node reacted to the stop request. Undefined without a request, or if something else ended it. */
   stopOf({ code, signal, why }: NodeExit, endedAt: number): NodeStop | undefined {
     if (!this.#request || why !== undefined || (code === null && signal === null)) return undefined;
-    const { at, isOverdue } = this.#request;
+    const { at, overdue } = this.#request;
     const { signal: asked, code: cleanCode } = this.#options.stopping;
     const seen = { asked, ms: Math.round(endedAt - at), code, signal };
     // A SIGKILL counts only after the grace period. Some containers get it at once, because their program has no
     // graceful stop.
     if (signal === "SIGKILL" || code === shellCode("SIGKILL"))
-      return isOverdue ? { ...seen, outcome: "killed" } : undefined;
+      return overdue && { ...seen, outcome: "killed", ...overdue };
     const isClean = signal === asked || code === 0 || code === cleanCode || code === shellCode(asked);
     return { ...seen, outcome: isClean ? "clean" : "crashed" };
   }

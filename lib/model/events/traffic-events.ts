@@ -318,6 +318,8 @@ export const TRAFFIC_EVENTS = {
     isUpAfter: v.boolean(),
     /** Set if the node's tip changed between those two requests. */
     asTipMoved: v.optional(v.literal(true)),
+    /** Set for a payment if the earlier requests can't have spent or reserved all notes of its wallet. */
+    hasFreeNote: v.optional(v.literal(true)),
   }),
   /** The wallets' notes in the genesis. Amounts are decimal text. */
   "wallets.funded": v.object({

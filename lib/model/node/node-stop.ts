@@ -33,6 +33,8 @@ export const nodeStop = v.object({
   outcome: v.picklist(["clean", "crashed", "killed"]),
   code: v.nullable(int),
   signal: v.nullable(v.string()),
+  /** Set if the node still reported its chain at the end of its grace period, so it hadn't begun to stop. */
+  wasServing: v.optional(v.literal(true)),
   /** Set if its log ends with a panic. A `logos` node has the same exit code with and without one. */
   panic: v.optional(loggedPanic),
   /** The stop's other panics. Each may be another bug, because the threads of a stopping node fail independently. */

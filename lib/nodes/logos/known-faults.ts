@@ -19,6 +19,11 @@ const QUICK = { atMost: 15_000 };
 /** The routes that read the wallet's state at a block. */
 const AT_BLOCK = oneOf("GET /wallet/{pk}/balance", "GET /leader/claim/vouchers");
 
+const PAYMENTS = oneOf("POST /wallet/transactions/transfer-funds", "POST /wallet/fund");
+
+/** Matches each change of a field except its removal, which is no mistake if the field is optional. */
+const PRESENT = { pattern: "^(?!missing$)" };
+
 /**
  * The reasons for refusing a stored block that don't point to the bug `uncle-after-restart`. An unlisted reason may be
  * a reworded form of that bug's reason.
@@ -28,25 +33,22 @@ const OTHER_REASONS =
 
 /** The requests that the node rejects as a client error. Its handlers return status 500 for every error. */
 const MISTAKES: readonly BuildFault["where"][] = [
-  // On these routes, even the unchanged sample request can fail: it names something unknown, or needs money or a reward
-  // that the node may lack.
-  {
-    route: oneOf(
-      "POST /wallet/transactions/transfer-funds",
-      "POST /wallet/fund",
-      "POST /wallet/sign/ed25519",
-      "POST /channel/deposit",
-      "POST /leader/claim",
-      "POST /sdp/withdrawal",
-    ),
-  },
+  // On these routes, even the unchanged sample request names something unknown, or a reward that the node may lack.
+  { route: oneOf("POST /wallet/sign/ed25519", "POST /channel/deposit", "POST /leader/claim", "POST /sdp/withdrawal") },
+  { route: PAYMENTS, mayLackNotes: true },
+  { route: PAYMENTS, field: { pattern: "^(?:funding_public_keys|tx_builder|max_tx_fee)\\b" } },
+  // The wallet has less than the smallest of these amounts.
+  { route: PAYMENTS, field: "amount", oddity: { pattern: "^\\d{10}" } },
+  { route: PAYMENTS, field: "tip", oddity: PRESENT },
+  { route: PAYMENTS, asTipMoved: true },
   { route: "POST /wallet/sign/zk", field: { pattern: "^pks\\b" } },
-  { route: AT_BLOCK, field: "tip" },
+  { route: AT_BLOCK, field: "tip", oddity: PRESENT },
   // The block that the sample request names can be pruned while the request is on its way. In older runs, only the
   // message shows that.
   { route: AT_BLOCK, asTipMoved: true },
   { route: AT_BLOCK, said: { pattern: "for unknown block" } },
-  { route: "GET /cryptarchia/headers", field: oneOf("from", "to") },
+  { route: "GET /cryptarchia/headers", field: oneOf("from", "to"), oddity: PRESENT },
+  { route: "GET /cryptarchia/headers", field: oneOf("from", "to"), asTipMoved: true },
   { route: "GET /cryptarchia/blocks", field: oneOf("slot_from", "slot_to") },
   { route: oneOf("POST /mempool/add/tx", "POST /blend/transactions/disperse"), field: "mantle_tx.fork_digest" },
 ];
@@ -157,7 +159,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "a node that is stopped while it makes a proof can hang in its exit, until it is killed",
     expectation: "clean-stop",
     kind: "no-stop",
-    // With real proofs, any node may be proving a block that it never publishes, so any hang at a stop matches. Dev
+    // With real proofs, any node may be proving a block that it never publishes, so any hang in the exit matches. Dev
     // proofs cause this bug only with Blend, so other trials of a search still report a hang as new.
     where: { mayBeProving: true },
     confirmedIn: [...AUGUST_2026, "f54c0c21f"],

@@ -84,15 +84,20 @@ test("a stall of the host excuses a node's slow shutdown only if the two overlap
 });
 
 test("a node that hangs at shutdown counts as the prover's known bug only if proofs are slow and some other shutdown succeeded", () => {
-  const isKnown = (proofMs: number, other: Partial<EventData<"node.stopped">> = {}) => {
+  type Stop = Partial<EventData<"node.stopped">>;
+  const isKnown = (proofMs: number, other: Stop = {}, own: Stop = {}) => {
     const recording = new Recording(planOf({ validators: 2, executors: 0 })).boot().opened(1, 0);
     recording.at(2_000, "proof.timed", { ms: proofMs });
     recording.at(59_000, "node.stopped", { ...CLEAN, node: "validator-0", ...other });
-    recording.at(60_000, "node.stopped", { ...CLEAN, ...KILLED }).closed(40, 30);
+    recording.at(60_000, "node.stopped", { ...CLEAN, ...KILLED, ...own }).closed(40, 30);
     const { violations = [] } = cleanStop.judge(recording.evidence(), optionsOf(cleanStop));
     return violations.some((violation) => LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, violation)));
   };
   assert.deepEqual([isKnown(400), isKnown(10), isKnown(400, KILLED)], [true, false, false]);
+  const panic = { message: "closed" };
+  assert.equal(isKnown(400, {}, { wasServing: true }), false, "the node has ignored the signal");
+  assert.equal(isKnown(400, { panic }), false, "the node hasn't got as far as the other");
+  assert.equal(isKnown(400, { panic }, { panic }), true);
 });
 
 test("with Blend, a hang counts as the prover's known bug even with quick proofs, but only after the node began its exit", () => {
@@ -120,7 +125,7 @@ async function outcomeOf(exit: NodeExit, endsOn = "SIGINT") {
     name: "validator-0",
     start: 1,
     started: { handle: "pid 1", exited, signal, look: async () => ({ paused: false }) },
-    client: {} as NodeClient,
+    client: { info: () => Promise.reject(new Error("refused")) } as unknown as NodeClient,
     conditions: CLEAR_CONDITIONS,
     stopping: { signal: "SIGINT", graceMs: 30_000, code: 1 },
     clock: { now: () => 0, sleep: () => new Promise((done) => setImmediate(done)) },

@@ -101,3 +101,27 @@ test("status 500 for a wallet's balance is a known bug if the node's tip moved d
   assert.deepEqual(judge(balance).found, ["status-5xx"]);
   assert.deepEqual(judge({ ...balance, route: "GET /cryptarchia/info", asTipMoved: true }).found, ["status-5xx"]);
 });
+
+test("status 500 for a payment is the known bug only if the payment deserved a refusal", () => {
+  const found = (route: string, field: string, oddity: string, more = {}) =>
+    judge({ route, field, oddity, status: 500, said: "database is corrupt", hasFreeNote: true, ...more }).found[0];
+  for (const route of ["POST /wallet/transactions/transfer-funds", "POST /wallet/fund"]) {
+    assert.equal(found(route, "", "as it is"), "status-5xx");
+    assert.equal(found(route, "tip", "missing"), "status-5xx");
+    assert.equal(found(route, "change_public_key", "unknown"), "status-5xx");
+    assert.equal(found(route, "tip", "unknown"), "refusals-are-500");
+    assert.equal(found(route, "funding_public_keys", "empty"), "refusals-are-500");
+    assert.equal(found(route, "", "as it is", { hasFreeNote: undefined }), "refusals-are-500");
+    assert.equal(found(route, "", "as it is", { asTipMoved: true }), "refusals-are-500");
+  }
+  const paying = (amount: string) => found("POST /wallet/transactions/transfer-funds", "amount", amount);
+  assert.deepEqual(["256", "4294967295"].map(paying), ["status-5xx", "refusals-are-500"]);
+});
+
+test("status 500 for a request that leaves out an optional block is no known bug", () => {
+  for (const [route, field] of [
+    ["GET /wallet/{pk}/balance", "tip"],
+    ["GET /cryptarchia/headers", "from"],
+  ] as const)
+    assert.deepEqual(judge({ route, field, oddity: "missing", status: 500 }).found, ["status-5xx"], route);
+});

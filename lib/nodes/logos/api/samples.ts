@@ -18,6 +18,7 @@ const post = (path: string, body: Write): RouteSample => ({
 const malformed = (route: RouteSample): RouteSample => ({ ...route, onlyMalformed: true });
 const probed = (route: RouteSample, probes: NonNullable<RouteSample["probes"]>): RouteSample => ({ ...route, probes });
 const costly = (route: RouteSample): RouteSample => ({ ...route, isCostly: true });
+const spending = (route: RouteSample): RouteSample => ({ ...route, spendsNote: true });
 const own = (route: RouteSample, ...fields: string[]): RouteSample => ({
   ...route,
   ownFields: fields.length > 0 ? fields : "all",
@@ -52,6 +53,11 @@ const payment = (material: RequestMaterial) => ({
   ...payer(material),
   recipient_public_key: material.key,
   amount: 1_000,
+});
+const deposit = (material: RequestMaterial) => ({
+  ...payer(material),
+  deposit: { channel_id: material.unknown, inputs: [material.unknown], metadata: [] },
+  max_tx_fee: MAX_FEE,
 });
 const signing = ({ unknown, key }: RequestMaterial) => ({ tx_hash: unknown, pks: [key] });
 const channelSigning = ({ unknown }: RequestMaterial) => ({ tx_hash: unknown, pk: channelSigner().key });
@@ -222,12 +228,12 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   post("/mempool/add/tx", unpayable),
   ownDecision(post("/blend/transactions/disperse", unpayable)),
   {
-    ...post("/wallet/transactions/transfer-funds", payment),
+    ...spending(post("/wallet/transactions/transfer-funds", payment)),
     isOwnDecision: true,
     isFatal: ({ body }) => numberAt(body, "amount") === 0n,
   },
   own(
-    costly(probed(post("/wallet/fund", funding), fundingProbes)),
+    costly(spending(probed(post("/wallet/fund", funding), fundingProbes))),
     "transfer_proof",
     "funded_tx.ops.*.payload.inputs.*",
   ),
@@ -235,13 +241,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   probed(post("/wallet/sign/ed25519", channelSigning), (material) => ({
     "one key": { body: channelSigning(material) },
   })),
-  costly(
-    post("/channel/deposit", (material) => ({
-      ...payer(material),
-      deposit: { channel_id: material.unknown, inputs: [material.unknown], metadata: [] },
-      max_tx_fee: MAX_FEE,
-    })),
-  ),
+  costly(spending(post("/channel/deposit", deposit))),
   // Send only malformed requests to these routes. Valid ones would make the node a Blend provider, or change its
   // declaration.
   malformed(post("/blend/join", (material) => ({ locator: ownAddress(material) }))),

@@ -106,10 +106,13 @@ export class OddRequestsWorkload implements Workload {
     const material = { ...materialFor(ctx, must(cluster.nodes()[0], "a node")), forkDigest: this.#forkDigest };
     const cases = this.#routes(ctx).map((route) => oddRequestsTo(route, material).map((one) => actionOf(route, one)));
     ctx.events.emit("requests.planned", { routes: cases.length, requests: cases.flat().length });
+    const spending = this.#routes(ctx).flatMap((route) => (route.spendsNote ? routeName(route) : []));
+    // Send the valid payments first. Once the notes may be used up, the run can't tell that a refusal is wrong.
+    const isValidPayment = ({ route, oddity }: RequestAction) => oddity === undefined && spending.includes(route);
     /** The routes take turns, so that a short run reaches all. */
     const round = () =>
       cases
-        .flatMap((own) => random.shuffle(own).map((one, turn) => ({ one, turn })))
+        .flatMap((own) => random.shuffle(own).map((one, turn) => ({ one, turn: isValidPayment(one) ? 0 : turn })))
         .map((placed) => ({ ...placed, turn: placed.turn + random.float() }))
         .sort((a, b) => b.turn - a.turn)
         .map(({ one }) => one);
@@ -214,6 +217,7 @@ export class OddRequestsWorkload implements Workload {
       ...(answer.status === route.refusesWith && { isRefusal: true }),
       isUpAfter: after !== null,
       ...(after && after.tip !== tip && { asTipMoved: true }),
+      ...(route.spendsNote && hasFreeNote(ctx) && { hasFreeNote: true }),
     });
     this.#outcomes.end(ctx, n, answer.status === null ? "unknown" : answer.status < 400 ? "done" : "refused");
   }
@@ -226,6 +230,18 @@ interface Prepared {
   readonly tip: string;
   /** Undefined if the route lacks the action's field in this build. */
   readonly request: OddRequest | undefined;
+}
+
+/** Returns true if the requests so far can't have spent or reserved all notes of the workload's wallet. */
+function hasFreeNote({ nodeKind, plan, recorded }: RunContext): boolean {
+  // The run that made a snapshot may have used the wallet.
+  if (!recorded || plan.snapshot) return false;
+  const spending = nodeKind.chain?.routes?.().flatMap((route) => (route.spendsNote ? routeName(route) : []));
+  const taken = recorded
+    .filter((event) => event.type === "request.answered")
+    .filter(({ route, status }) => spending?.includes(route) && (status === null || status < 400 || status >= 500));
+  // Each other node may be in the middle of a payment.
+  return taken.length + plan.topology.nodes.length <= REQUEST_WALLET.notes.length;
 }
 
 /** Sends a request, and returns true if it crashed the node. A crashed node is started again. */
