@@ -1,5 +1,7 @@
 /** The observations of a build that no check judges. They are collected only to compare two builds. */
 
+import type { Moment } from "../model/events/log-events.ts";
+
 /** One observed behaviour of a build, such as the status of one request. */
 export interface Fact {
   readonly topic: "flaw" | "status" | "answer" | "fields" | "type" | "depth" | "error";
@@ -42,6 +44,7 @@ export interface LoggedError {
   readonly isGrave?: true | undefined;
   /** Set if nomos-run recognises the whole message, as it does for a usual error. */
   readonly isKnown?: true | undefined;
+  readonly moments?: readonly Moment[] | undefined;
 }
 
 export interface Observed {

@@ -1,6 +1,8 @@
 /** Tells whether a logged error coincides with a stop, a full disk, a fault or a change of role. */
 
 import type { RunEvent } from "../../model/events/events.ts";
+import type { Moment } from "../../model/events/log-events.ts";
+import { faultsAt } from "../../model/evidence/folds/faults.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
@@ -45,6 +47,21 @@ export function becameCore(events: readonly RunEvent[], node: string, t: number)
   const answered = all.filter((one) => one.t >= t + CLOCK_SLACK_MS && one.t <= end).map((one) => one.node);
   const wasAsked = new Set(answered).size < answered.length;
   return !wasAsked && before.providers.some(({ provider }) => provider === node);
+}
+
+/** Returns a function that tells what a node was going through at a time. @param start the number of the node's start */
+export function foldMoments(events: readonly RunEvent[]): (node: string, start: number, t: number) => Moment {
+  const active = faultsAt(events);
+  const [answeredAt, askedAt] = [new Map<string, number>(), new Map<string, number>()];
+  for (const event of events) {
+    if (event.type === "node.answered") answeredAt.set(`${event.node} ${event.start}`, event.t);
+    if (event.type === "node.stopped") askedAt.set(`${event.node} ${event.start}`, event.t - event.ms);
+  }
+  return (node, start, t) => {
+    if (t >= (askedAt.get(`${node} ${start}`) ?? Infinity)) return "stop";
+    if (t <= (answeredAt.get(`${node} ${start}`) ?? Infinity)) return "start";
+    return active(t).length > 0 ? "fault" : "calm";
+  };
 }
 
 /** Returns a predicate for times that lie in the judged window and have no fault shortly before them. */

@@ -22,7 +22,7 @@ import { cleanStop, judgedStops } from "../clean-stop.ts";
 import { KnownFaults, knownFaultsFor } from "../judging/known-faults.ts";
 import { countOf, errorViolation, type FaultsAt, type Group, panicViolation } from "./findings.ts";
 import { missedTransactions, ownTransactions } from "./lacked-transactions.ts";
-import { becameCore, foldCalmTimes, ranOn } from "./moments.ts";
+import { becameCore, foldCalmTimes, foldMoments, ranOn } from "./moments.ts";
 
 /** A node may take this long, in ms, to finish processing the test peer's last message. */
 const LINGERS_MS = 15_000;
@@ -43,6 +43,7 @@ function provokedErrors({ nodeKind, plan, recorded = [] }: RunContext): (message
  */
 const MOST_GROUPS = 100;
 const MOST_WORDINGS = 500;
+const OFTEN = 10;
 const MOST_PANICS = { all: 100, ofOnePlace: 5 };
 /** A quick filter for lines that may be errors. Most lines aren't, and this test is much cheaper than parsing them. */
 const MAY_MATTER = /ERROR|FATAL|panic|^\{/;
@@ -99,6 +100,9 @@ class Errors {
   readonly #panics = new Map<string, Map<string, Panicked>>();
   readonly #cut: string[] = [];
   readonly #wordings = new Map<string, Wording>();
+  /** The number of lines of each wording since each start of a node. */
+  readonly #repeats = new Map<string, number>();
+  #momentOf: ReturnType<typeof foldMoments> | undefined;
   readonly #starts: readonly EventOf<"node.started">[];
   /** The log lines in which a node reports a missing transaction that its own chain contains. */
   readonly #ofOwnTx = new WeakSet<Complaint>();
@@ -240,12 +244,19 @@ class Errors {
   #noteWording({ first, node, t }: LoggedError, isKnown: boolean, isUnplannedEnd: boolean): void {
     const { module, template, message } = first;
     const own = this.#starts.filter((start) => start.node === node);
-    const program = (own.findLast((start) => start.t <= t) ?? own[0])?.program?.name;
-    if (program === undefined || this.#wordings.size >= MOST_WORDINGS) return;
+    const life = own.findLast((start) => start.t <= t) ?? own[0];
+    const program = life?.program?.name;
+    if (!life || program === undefined || this.#wordings.size >= MOST_WORDINGS) return;
     const stem = stemOf(shortened(template));
     const isGrave = this.#isGrave(message) || isUnplannedEnd;
-    const wording = { program, module, stem, ...(isGrave && { isGrave }), ...(isKnown && { isKnown }) };
-    this.#wordings.set(`${program} ${module} ${stem} ${isKnown}`, wording);
+    const key = `${program} ${module} ${stem} ${isKnown}`;
+    const repeats = (this.#repeats.get(`${life.seq} ${key}`) ?? 0) + 1;
+    this.#repeats.set(`${life.seq} ${key}`, repeats);
+    this.#momentOf ??= foldMoments(this.#ctx.recorded ?? []);
+    const moments = new Set(this.#wordings.get(key)?.moments).add(this.#momentOf(node, life.start, t));
+    if (repeats >= OFTEN) moments.add("often");
+    const marks = { ...(isGrave && { isGrave }), ...(isKnown && { isKnown }) };
+    this.#wordings.set(key, { program, module, stem, ...marks, moments: [...moments] });
   }
 
   #mayBePlannedEnd({ first, node, t }: LoggedError): boolean {

@@ -4,6 +4,10 @@ const id = v.string();
 const ms = v.number();
 const int = v.pipe(v.number(), v.integer());
 
+/** When a node logged an error. `often` means ten times or more between one start and the next. */
+export const MOMENTS = ["start", "fault", "calm", "stop", "often"] as const;
+export type Moment = (typeof MOMENTS)[number];
+
 /** What the run found in the nodes' logs. */
 export const LOG_EVENTS = {
   /**
@@ -60,6 +64,7 @@ export const LOG_EVENTS = {
           isGrave: v.optional(v.literal(true)),
           /** Set if the whole message matches an error that nomos-run knows. */
           isKnown: v.optional(v.literal(true)),
+          moments: v.optional(v.array(v.picklist(MOMENTS))),
         }),
       ),
     ),

@@ -131,7 +131,7 @@ function sharedEntry(
   // Some routes have no data to return, so an empty answer from both builds is no bug.
   if (observation.topic === "answer") return undefined;
   // If only old nodes crashed in a network with both builds, that doesn't show that the new build has the bug too.
-  if (roleOf(observation.failure) !== "crash" || !question.isUnseenOnNew || !question.isShared) return entry;
+  if (roleOf(observation.failure) !== "crash" || !question.isUnseenOnNew) return entry;
   const evidence = "only old nodes have shown it, so the new build may have fixed it";
   return { state: "unconfirmed", name, evidence, isPrivate: true };
 }

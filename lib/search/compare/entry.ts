@@ -5,8 +5,8 @@ import { WORST_FIRST } from "../triage/harm.ts";
 /** The states of an entry. If shards disagree, the one listed first wins. `unconfirmed` means too few runs showed it. */
 export const STATES = [
   "accepted",
-  "in both",
   "new",
+  "in both",
   "undecided",
   "open lead",
   "fixed",
@@ -32,8 +32,10 @@ export const EntrySchema = v.object({
   /** Says what the node did wrong. Absent in results of 1.0, and for a difference that is no bug. */
   title: v.optional(v.string()),
   harm: v.optional(v.picklist(WORST_FIRST)),
-  /** How many of the new build's runs have shown it, and how many of the old build's runs haven't. */
-  counts: v.optional(v.object({ hits: v.number(), repeats: v.number(), controls: v.number() })),
+  /** How many of the new build's runs have shown it, and how many of the old build's runs haven't and have. */
+  counts: v.optional(
+    v.object({ hits: v.number(), repeats: v.number(), controls: v.number(), shared: v.optional(v.number()) }),
+  ),
   /** The name of the main entry, if this entry is only one of its symptoms. */
   symptomOf: v.optional(v.string()),
   /** The route whose answer differs, such as `GET /network/info`. */
@@ -51,8 +53,8 @@ export const EntrySchema = v.object({
   /** The page that describes the bug. Absent in results of 1.0. */
   page: v.optional(v.string()),
   /**
-   * Set if the state `in both` rests on weak evidence: the list of known bugs, a saved scenario, or a symptom with many
-   * possible causes. When the results of shards are merged, another shard's entry overrules this one.
+   * Set if the state `in both` rests on weak evidence: the list of known bugs, a saved scenario, or a failure that was
+   * measured only in this shard's scenarios. When the results of shards are merged, another shard's entry overrules this one.
    */
   isWeak: v.optional(v.boolean()),
   /** Set if an attacker could exploit the bug, or if that isn't ruled out yet. */

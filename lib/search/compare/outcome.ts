@@ -9,6 +9,7 @@ import { currentName, isAccepted } from "../triage/observations.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
 import { type Entry, EntrySchema, STATES, type State, WAYS } from "./entry.ts";
 import { compareMetrics } from "./metrics.ts";
+import { isRare } from "./rules/chance.ts";
 
 export type { Entry, State };
 
@@ -132,16 +133,16 @@ export function toAccept(outcome: Outcome): string[] {
   return more.length > 0 ? [...new Set([...outcome.accept, ...more])] : [];
 }
 
-/**
- * Merges the outcomes of shards. A bug counts as old if any shard saw it on the old build, unless its entry `isWeak`.
- */
+/** Merges the outcomes of shards. A lead or a rare bug counts as old if any shard saw it on the old build. */
 export function joinOutcomes([first, ...others]: readonly [Outcome, ...Outcome[]]): Outcome {
   const all = [first, ...others];
   const sum = (count: (one: Outcome) => number) => all.reduce((total, one) => total + count(one), 0);
   const oldFaults = all.flatMap((one) => one.oldFaults ?? []);
+  const isSeldom = ({ state, counts }: Entry) =>
+    state === "open lead" || (state === "undecided" && counts !== undefined && isRare(counts));
   const excused = (entry: Entry): Entry =>
-    ["new", "undecided", "open lead"].includes(entry.state) && oldFaults.includes(entry.name)
-      ? { ...entry, state: "in both", evidence: undefined }
+    isSeldom(entry) && oldFaults.includes(entry.name)
+      ? { ...entry, state: "in both", evidence: undefined, isWeak: true }
       : entry;
   const entries = distinct(all.flatMap((outcome) => outcome.entries.map(excused)));
   return {

@@ -229,7 +229,7 @@ export class Questions {
     const sharesFile = (other: ObservationQuestion) =>
       files.length > 0 && other.openCases.some(({ scenario }) => files.includes(scenario));
     await this.decider.settled([question, ...this.observations.filter(sharesFile)]);
-    return question.isShared || this.decider.isSymptom(question);
+    return question.state === "in both" || this.decider.isSymptom(question);
   }
 }
 

@@ -46,7 +46,8 @@ export function newBugsOf(outcome: Outcome): ListedBug[] {
     const { name, title, what, counts, evidence, isPrivate } = entry;
     const symptoms = symptomsOf(entry, outcome);
     const split = symptoms.find((one) => isMixing(one.name));
-    const rate = counts && `${counts.hits} of ${counted(counts.repeats, "run")}; old build 0 of ${counts.controls}`;
+    const { hits, repeats = 0, controls = 0, shared = 0 } = counts ?? {};
+    const rate = counts && `${hits} of ${counted(repeats, "run")}; old build ${shared} of ${controls + shared}`;
     return {
       title: title ?? [name, what].filter(Boolean).join(": "),
       reason: split

@@ -2,6 +2,7 @@
 
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { RunEvent } from "../../model/events/events.ts";
+import type { Moment } from "../../model/events/log-events.ts";
 import type { LoggedError, Observed } from "../observed.ts";
 import type { Side } from "../runs/entries.ts";
 import { answerName, type Failure } from "../triage/failure.ts";
@@ -95,8 +96,8 @@ function mayBeReworded(one: Panic, other: Panic): boolean {
 class Said {
   /** The logged errors by their stems. */
   readonly errors = new Map<string, LoggedError>();
-  /** The number of runs with each of these errors. */
-  readonly runs = new Map<string, number>();
+  /** For each of these errors, the moments at which it came in each run that had it. */
+  readonly #moments = new Map<string, (readonly Moment[])[]>();
   /** The unusual warnings that failing nodes have logged, in runs of this build alone. */
   readonly warnings = new Set<string>();
   readonly answers = new Set<string>();
@@ -116,7 +117,17 @@ class Said {
 
   addError(error: LoggedError): void {
     this.errors.set(error.stem, error);
-    this.runs.set(error.stem, (this.runs.get(error.stem) ?? 0) + 1);
+    getOrMake(this.#moments, error.stem, () => []).push(error.moments ?? []);
+  }
+
+  runsWith(stem: string): number {
+    return this.#moments.get(stem)?.length ?? 0;
+  }
+
+  /** Returns the moments at which an error came in more than this share of its runs. */
+  momentsOf(stem: string, share: number): Moment[] {
+    const all = Map.groupBy(this.#moments.get(stem)?.flat() ?? [], (moment) => moment);
+    return [...all].flatMap(([moment, { length }]) => (length > share * this.runsWith(stem) ? moment : []));
   }
 }
 
@@ -192,9 +203,9 @@ export class Wording {
 
   /**
    * Returns the texts of each build, if an error that only one logs is probably a reworded error of the other. That is
-   * assumed if, in the same scenarios, the same module of the other build logs an error that the first never logs. Errors
-   * that always occur together each need such a counterpart. A much rarer error of the old build doesn't count, unless
-   * most of the old build's runs of those scenarios log it.
+   * assumed if, in the same scenarios and at the same events, the same module of the other build logs an error that the
+   * first never logs. Errors that always occur together each need such a counterpart. A much rarer error of the old
+   * build doesn't count, unless most of the old build's runs of those scenarios log it.
    * @param side the side that has shown the observation
    * @param runsOf returns all runs of those scenarios, and those of the old build alone
    */
@@ -215,13 +226,23 @@ export class Wording {
       new Set(errorsOf(trial).flatMap((one) => (one.module === error.module && !errors.has(one.stem) ? one.stem : [])));
     const isFrequent = (counterpart: string) =>
       own === this.#old ||
-      RARER * (other.runs.get(counterpart) ?? 0) >= (own.runs.get(stem) ?? 0) ||
+      RARER * other.runsWith(counterpart) >= own.runsWith(stem) ||
       2 * controls.filter((trial) => unknownTo(own, trial).has(counterpart)).length > controls.length;
-    const counterparts = new Set(runs.flatMap((trial) => [...unknownTo(own, trial)]).filter(isFrequent));
+    const comesAlike = (counterpart: string) =>
+      own === this.#new ? this.#comesAlike(stem, counterpart) : this.#comesAlike(counterpart, stem);
+    const unknown = new Set(runs.flatMap((trial) => [...unknownTo(own, trial)]));
+    const counterparts = new Set([...unknown].filter(comesAlike).filter(isFrequent));
     const hits = runs.map((trial) => unknownTo(other, trial)).filter((stems) => stems.has(stem));
     const together = [...(hits[0] ?? [stem])].filter((one) => hits.every((stems) => stems.has(one)));
     if (counterparts.size < together.length) return undefined;
     const theirs = [...counterparts].map((one) => (one.endsWith(KNOWN) ? one.slice(0, -KNOWN.length) : one));
     return own === this.#new ? { new: [start], old: theirs } : { old: [start], new: theirs };
+  }
+
+  /** Returns true if the old build has logged its error at each moment at which the new build's error usually comes. */
+  #comesAlike(newStem: string, oldStem: string): boolean {
+    const ofOld = this.#old.momentsOf(oldStem, 0);
+    const usual = this.#new.momentsOf(newStem, 1 / 2);
+    return usual.every((moment) => ofOld.includes(moment));
   }
 }

@@ -1,14 +1,17 @@
 /**
  * Rules on something that one side has shown and the other may lack: a failure, a known bug, a lead or an answer.
  *
- * 1. It is shared if the other build has shown it too. A symptom with many causes must show in the same scenario.
- * 2. Otherwise the other build runs the scenario once, which decides most questions.
+ * 1. A failure is shared if the old build shows it in the same scenario, at least half as often. For a known bug, a
+ *    lead or an answer, any run of the other build is enough, unless most runs of this side show it.
+ * 2. So the other build runs the scenario once or twice, which decides most questions.
  * 3. Then both sides repeat the scenario, or a smaller one with the same failure, until the counts are beyond chance.
  *    The first trials can prove a frequent bug without any repeat.
  * 4. Until then a bug is undecided. But a lead is only open unless it repeats, and a bug that the old build is
  *    presumed to have is old unless it repeats on the new build alone.
- * 5. A bug that never repeats stays undecided, unless a node of the old build had it (`old-bugs.ts`).
+ * 5. A bug whose repeats show that it is rare stays undecided, unless the old build or one of its nodes had it
+ *    (`old-bugs.ts`).
  */
+import { sumBy } from "../../../core/statistics/sum.ts";
 import { compatibility } from "../../../expectations/compatibility.ts";
 import { counted, names, wholeWords } from "../../../model/evidence/text.ts";
 import type { Side } from "../../runs/entries.ts";
@@ -29,10 +32,20 @@ import { FIELD_SEPARATOR, routeIn } from "../answers.ts";
 import type { State } from "../entry.ts";
 import { type Case, type Description, isSaved, type Question, type Round, type Ruling } from "../question.ts";
 import { ALONE } from "../scenarios.ts";
-import type { Seen } from "../seen.ts";
+import { ENOUGH_SHARED, type Seen } from "../seen.ts";
 import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
 import { answersAlike, type Wording } from "../wording.ts";
-import { type Counts, isBeyondChance, LOOKS, MAX_CHANCE, runsToProve, USUAL_PROOF_RUNS } from "./chance.ts";
+import {
+  type Counts,
+  isAsFrequent,
+  isBeyondChance,
+  isRare,
+  LOOKS,
+  MAX_CHANCE,
+  QUIET_REPEATS,
+  runsToProve,
+  USUAL_PROOF_RUNS,
+} from "./chance.ts";
 import { isOfOldNode, losesWritesAlike } from "./old-bugs.ts";
 
 /** The evidence for deciding whether an observation is new, besides the runs of the scenarios that showed it. */
@@ -51,7 +64,8 @@ export interface Background {
 interface CountedCase extends Case, Counts {
   /** The number of reruns on each build, including those that had no chance to show the observation. */
   readonly tries: { readonly own: number; readonly other: number };
-  /** True if the other build has shown the observation in this scenario too. */
+  readonly shared: number;
+  /** True if the other build has the observation in this scenario too, and for a bug, about as often. */
   readonly isShared: boolean;
   /** All runs of this build that have shown the observation. */
   readonly showings: readonly Trial[];
@@ -64,10 +78,8 @@ const MAX_RUNS_OF_DIFFERENCE = 6;
  * scenario.
  */
 const MAX_BLIND = 3;
-/** A failure counts as too rare to reproduce after this many repeats without it. */
+/** After this many repeats without a failure, other scenarios that showed it go first. */
 const MISSED_REPEATS = 3;
-/** A symptom with many causes counts as old once both builds have shown it in this many scenarios. */
-const ENOUGH_SHARED = 3;
 /**
  * At most this many undecided scenarios are kept for each observation, to limit the memory of a long search. One
  * scenario is enough to prove that the observation is new.
@@ -94,6 +106,15 @@ const WHERE: Readonly<Record<Side, string>> = { new: "", old: " of the old build
 /** Returns true if the observation has repeated on its build, and the other build has had a run without it. */
 const isUneven = ({ hits, controls }: Counts) => hits > 0 && controls > 0;
 const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
+
+/** Returns true if the old build has shown a bug about as often in these scenarios. Their first runs count too. */
+function hasRateOfOld(cases: readonly Counts[]): boolean {
+  const shared = sumBy(cases, ({ shared = 0 }) => shared);
+  return isAsFrequent(
+    { failed: shared, runs: shared + sumBy(cases, ({ controls }) => controls) },
+    { failed: sumBy(cases, ({ hits }) => hits + 1), runs: sumBy(cases, ({ repeats }) => repeats + 1) },
+  );
+}
 
 /**
  * Returns true if the old build alone shows a bug that explains why a mixed run failed the check `compatibility`. That
@@ -132,7 +153,8 @@ export class ObservationQuestion implements Question {
   add(found: Case): void {
     if (this.#cases.some(({ scenario }) => scenario.id === found.scenario.id)) return;
     this.#scenarios++;
-    if (this.#isPerScenario ? this.#sharedCases < this.#enoughShared : this.#hasRoomFor(found)) this.#cases.push(found);
+    if (this.#isPerScenario && this.#sharedCases >= this.#enoughShared) return;
+    if ((this.#isPerScenario && hasManyCauses(this.observation)) || this.#hasRoomFor(found)) this.#cases.push(found);
   }
 
   /**
@@ -140,9 +162,12 @@ export class ObservationQuestion implements Question {
    * count towards the limit, because their results say nothing about other scenarios.
    */
   #hasRoomFor(found: Case): boolean {
+    const isOld = this.#background.seen.has("old", this.observation);
     const isSpent = (one: CountedCase) =>
-      one.isShared || this.#isExplained(one) || (this.observation.lead && one.repeats > 0 && one.hits === 0);
-    const isOpen = this.mayFail && !this.#background.seen.has("old", this.observation) && !this.isReworded;
+      one.isShared ||
+      this.#isExplained(one) ||
+      (this.observation.lead ? one.repeats > 0 && one.hits === 0 : isOld && isRare(one));
+    const isOpen = this.mayFail && (!isOld || this.#isPerScenario) && !this.isReworded;
     const cases = isOpen ? this.#counted.filter((one) => !isSpent(one)) : this.#cases;
     const general = cases.filter(({ scenario }) => !isSaved(scenario));
     return general.length < MAX_CASES || general.every(({ seconds }) => found.seconds < seconds);
@@ -227,13 +252,21 @@ export class ObservationQuestion implements Question {
       .sort((a, b) => rankOf(a) - rankOf(b) || a.seconds - b.seconds);
   }
 
-  /** True if each case must be decided by itself, because the observation can have another cause in each. */
+  /** True if each case must be decided by itself, because the observation can have another cause or rate in each. */
   get #isPerScenario(): boolean {
-    return this.side !== "old" && hasManyCauses(this.observation);
+    const { observation } = this;
+    return this.mayFail && (hasManyCauses(observation) || observation.failure !== undefined || this.#mayHaveGrown);
+  }
+
+  get #mayHaveGrown(): boolean {
+    return !hasManyCauses(this.observation) && this.#background.seen.mayHaveGrown(this.side, this.observation);
   }
 
   get #enoughShared(): number {
-    return this.observation.lead ? 1 : ENOUGH_SHARED;
+    const { observation } = this;
+    if (observation.lead) return 1;
+    // If the old build has shown only something alike, that says nothing about the next scenario.
+    return hasManyCauses(observation) || this.#background.seen.has("old", observation) ? ENOUGH_SHARED : Infinity;
   }
 
   get #sharedCases(): number {
@@ -243,7 +276,7 @@ export class ObservationQuestion implements Question {
   get #counted(): CountedCase[] {
     const { observation, side, otherSide } = this;
     const { table, seen } = this.#background;
-    return this.#cases.map((found) => {
+    const all = this.#cases.map((found) => {
       const { scenario, first } = found;
       const shows = showing(observation, first);
       // A source file can have two panics with the same common message. A panic isn't new if the other build has it on
@@ -260,9 +293,18 @@ export class ObservationQuestion implements Question {
       const other = tallyOf(table.resultsOf(scenario, otherSide), showsAlike);
       const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
       const tries = { own: own.tries, other: other.tries };
-      const isShared = other.failed > 0 || seen.wording.otherWordsOf(observation, scenario.id) !== undefined;
-      return { ...found, ...counts, tries, isShared, showings: [first, ...repeats.filter(shows)] };
+      return { ...found, ...counts, shared: other.failed, tries, showings: [first, ...repeats.filter(shows)] };
     });
+    // Healthy nodes show many delays and odd answers, so their rates aren't worth the runs.
+    const needsRate = this.mayFail && !(observation.lead && hasManyCauses(observation));
+    const isCommon = needsRate && seen.isCommonOnOld(observation);
+    const isShared = (one: (typeof all)[number]) => {
+      if (seen.wording.otherWordsOf(observation, one.scenario.id) !== undefined) return true;
+      if (!needsRate) return one.shared > 0;
+      // Other scenarios speak for this one until a run of the old build disagrees.
+      return hasRateOfOld([one]) || (one.controls === 0 && (isCommon || (one.shared > 0 && hasRateOfOld(all))));
+    };
+    return all.map((one) => ({ ...one, isShared: isShared(one) }));
   }
 
   /**
@@ -322,14 +364,13 @@ export class ObservationQuestion implements Question {
     const { observation } = this;
     const { seen } = this.#background;
     if (!this.mayFail) return false;
-    if (this.#isFrequent) return true;
+    if (this.#isFrequent || (!observation.failure && this.#mayHaveGrown)) return true;
     // Healthy nodes show many rare anomalies, so an anomaly must repeat before it affects the verdict.
     if (observation.lead) return isUneven(one) && isPromising(one);
     // Even a bug that is presumed to be old counts if only the new build repeats it. The presumption can be wrong,
     // because a fix may not change the version number, and a saved scenario has its own settings.
     if (seen.isPresumedOld(observation)) return isUneven(one);
-    const isRare = one.hits === 0 && one.repeats >= MISSED_REPEATS;
-    return !isRare || !(seen.has("old", observation) || this.#isOfOldNode(one));
+    return !isRare(one) || !(seen.has("old", observation) || this.#isOfOldNode(one));
   }
 
   /** Returns true if only one run has shown the observation, and only on a node of the old build. */
@@ -386,13 +427,15 @@ export class ObservationQuestion implements Question {
    */
   #triesFor(one: CountedCase): CountedCase["tries"] | undefined {
     const { observation } = this;
-    const { tries, repeats, controls } = one;
+    const { tries, repeats, hits, controls, shared } = one;
     const isDecisive = this.#isDecisive(one);
-    const isOtherBlind = controls === 0 && tries.other >= (isDecisive ? MAX_BLIND : 1);
+    const isOtherBlind = controls === 0 && tries.other - shared >= (isDecisive ? MAX_BLIND : 1);
     const isOwnBlind = repeats === 0 && tries.own >= MAX_BLIND;
-    // Only repeats can show that the new build doesn't have this failure, so start them all at once.
-    if (isDecisive && this.#isOfOldNode(one) && tries.own - repeats < MAX_BLIND)
-      return { own: tries.own + MISSED_REPEATS - repeats, other: 0 };
+    // Only repeats can show that the new build hasn't made this failure frequent, so start them all at once.
+    const mayBeRare = hits === 0 && (controls > 0 || isOtherBlind) && this.#background.seen.has("old", observation);
+    const lacksRepeats = repeats < QUIET_REPEATS && tries.own - repeats < MAX_BLIND;
+    if (isDecisive && lacksRepeats && (mayBeRare || this.#isOfOldNode(one)))
+      return { own: tries.own + QUIET_REPEATS - repeats, other: 0 };
     if (isOtherBlind || isOwnBlind) return undefined;
     if (observation.value !== "" && !isFault(observation) && !mayStillDiffer(one)) return undefined;
     // Start with one run of the other build, which usually shows whether it has the observation too.
@@ -476,7 +519,12 @@ export class ObservationQuestion implements Question {
         isFault(observation) || this.#isNewServerError(best)
           ? observationTitle(observation, best?.first, known)
           : undefined,
-      counts: counts && { hits: counts.hits, repeats: counts.repeats, controls: counts.controls },
+      counts: counts && {
+        hits: counts.hits,
+        repeats: counts.repeats,
+        controls: counts.controls,
+        ...(counts.shared && { shared: counts.shared }),
+      },
       route: value === "" ? undefined : routeIn(subject),
     };
     const evidence = best && this.#evidenceOf(best);
@@ -490,7 +538,9 @@ export class ObservationQuestion implements Question {
         evidence ??
         reworded ??
         (this.isUnseenOnNew ? "no run of the new build alone has shown it" : undefined);
-      const isWeak = hasManyCauses(observation) || !seen.has("old", observation);
+      const isWeak = failure
+        ? !seen.isCommonOnOld(observation)
+        : hasManyCauses(observation) || !seen.has("old", observation);
       return { ...common, what: value || known, evidence: doubt && `presumed: ${doubt}`, isWeak: isWeak || undefined };
     }
     const logged = topic === "error" ? `only in the logs${WHERE[side] || " of the new build"}` : lead?.text;
@@ -500,11 +550,12 @@ export class ObservationQuestion implements Question {
   #evidenceOf(best: CountedCase): string {
     const { side, otherSide } = this;
     const trials = this.#provingTrials;
-    const { hits, repeats, controls } = trials ?? best;
+    const { hits, repeats, controls, shared = 0 } = trials ?? best;
     const seen = this.#scenarios > 1 ? `seen in ${this.#scenarios} scenarios` : "seen once";
     const tries = trials ? counted(controls, "other trial") : counted(repeats, "repeat");
     const own = `${repeats > 0 ? `in ${hits} of ${tries}` : seen}${WHERE[side]}`;
-    if (controls > 0) return `${own}, and in 0 of ${counted(controls, "run")} of the ${otherSide} build`;
+    const others = controls + shared;
+    if (others > 0) return `${own}, and in ${shared} of ${counted(others, "run")} of the ${otherSide} build`;
     const why = this.#background.table.resultsOf(best.scenario, otherSide).at(-1)?.why;
     if (!why) return `${own}, and not tried on the ${otherSide} build`;
     return `${own}, and the ${otherSide} build's run couldn't decide it: ${wholeWords(why, REASON_CHARACTERS)}`;

@@ -66,10 +66,10 @@ function outcomeWith(entries: Entry[], more: Partial<Outcome> = {}): Outcome {
   };
 }
 
-test("a bug that one shard saw on the old build counts as old in all shards", () => {
+test("a bug that one shard finds in both builds is no longer undecided in the other shards", () => {
   const shards = [
     outcomeWith([
-      { state: "new", name: "finding a" },
+      { state: "undecided", name: "finding a" },
       { state: "undecided", name: "finding b" },
     ]),
     outcomeWith([{ state: "in both", name: "finding a" }]),
@@ -149,12 +149,15 @@ test("--against takes a file, a checkout, a release or an image, and refuses a p
     assert.throws(() => oldBuildNamed(missing, folder), { code: "NR-CLI-VALUE" });
 });
 
-test("a bug isn't new if another shard saw it only on the old build", () => {
-  const shards = [
-    outcomeWith([{ state: "new", name: "finding a" }]),
-    outcomeWith([], { oldFaults: ["finding a"] }),
-  ] as const;
-  assert.equal(comparedVerdict(joinOutcomes(shards)).why, "nothing new; 1 in both");
+test("a bug that another shard saw on the old build is old only if this shard's repeats show that it is rare", () => {
+  const verdictWith = (state: Entry["state"], hits: number, repeats: number, others: Entry[] = []) => {
+    const own = outcomeWith([{ state, name: "finding a", counts: { hits, repeats, controls: repeats } }]);
+    return comparedVerdict(joinOutcomes([own, outcomeWith(others, { oldFaults: ["finding a"] })])).verdict;
+  };
+  assert.equal(verdictWith("undecided", 0, 8), "passed");
+  assert.equal(verdictWith("undecided", 0, 3), "inconclusive");
+  assert.equal(verdictWith("new", 4, 4), "failed");
+  assert.equal(verdictWith("new", 4, 4, [{ state: "in both", name: "finding a" }]), "failed");
 });
 
 test("many differences between builds on one API route don't push another route off the list", () => {

@@ -63,7 +63,6 @@ function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = fa
   const seen = Object.assign(new Seen({} as WrittenDocument, { program: {} } as NodeKind), {
     isPresumedOld: () => isPresumedOld,
   });
-  const shown = seen.by;
   const sample: Case[] = [];
   const [observation] = observationsOf(showing());
   assert.ok(observation);
@@ -80,14 +79,14 @@ function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = fa
       first,
       seconds: number,
     };
-    shown[side].add(first);
+    seen.add(found, side);
     if (new Shown().add(first).has(observation)) question.add(found);
     return found;
   };
   const run = (number: number, on: Side, make: () => Trial, count = 1) => {
     for (const trial of Array.from({ length: count }, make)) {
       table.resultsOf({ id: `${number}` }, on).push(trial);
-      shown[on].add(trial);
+      seen.add({ scenario: scenarioNamed(`${number}`), first: trial, seconds: number }, on);
     }
   };
   /** Makes the runs that the investigation asks for, one at a time, and returns their number. */
@@ -143,7 +142,7 @@ test(
   () => {
     const random = randomStream("equal builds");
     for (const rate of [0.2, 0.3, 0.5]) {
-      const share = shareOf(1_000, () => decided(() => (random.float() < rate ? bug() : clean())).state === "new");
+      const share = shareOf(4_000, () => decided(() => (random.float() < rate ? bug() : clean())).state === "new");
       assert.ok(share < 0.01, `${share} at the rate ${rate}`);
     }
   },
@@ -167,7 +166,7 @@ test(
     const frequent = after(...times(7, true, false), ...times(2, false, false));
     assert.deepEqual([frequent.state, frequent.rule().next], ["new", undefined]);
     assert.equal(after(...times(7, true, null), ...times(9, false, false)).state, "undecided");
-    assert.equal(after(...times(9, true, false), ...times(1, false, true)).state, "in both");
+    assert.equal(after(...times(9, true, false), ...times(1, false, true)).state, "undecided", "repeats must tell");
     assert.equal(after(...times(5, true, false), [true, null]).state, "new", "a later trial undoes no proof");
   },
 );
@@ -246,7 +245,7 @@ function failingAt(node: string, role: Role, more: Trace = {}): Trial {
   return { ...trial, failures, run: { ...run, observed } } as unknown as Trial;
 }
 
-test("a rare crash of an old node in a mixed network is presumed to be an old bug once three reruns don't show it", () => {
+test("a rare crash of an old node in a mixed network is presumed to be an old bug once eight reruns don't show it", () => {
   const ask = (first: () => Trial) => asking(first, { side: "mixed", isTrial: true });
   const ofOldNode = () => failingAt("validator-1", "crash");
   const early = ask(ofOldNode);
@@ -254,7 +253,7 @@ test("a rare crash of an old node in a mixed network is presumed to be an old bu
   assert.equal(early.question.state, "undecided", "the new build may often provoke it");
 
   const rare = ask(ofOldNode);
-  assert.equal(rare.decide(clean), 5, "each build alone, and three repeats");
+  assert.equal(rare.decide(clean), 10, "each build alone, and eight repeats");
   assert.equal(rare.question.state, "in both");
   assert.match(rare.question.describe().evidence ?? "", /^presumed: only a node of the old build has shown it/);
   rare.see(2);
@@ -465,6 +464,8 @@ test("if a lost operation doesn't repeat in one scenario, a comparison tries the
     assert.deepEqual([question.state, next()], ["undecided", number]);
     run(number, "new", taken, 3);
   }
+  assert.equal(question.state, "undecided");
+  for (const number of [1, 2, 3, 4, 5]) run(number, "new", taken, 5);
   assert.equal(question.state, "in both");
   run(1, "new", missed);
   assert.equal(question.state, "undecided", "a late repeat counts");
@@ -475,7 +476,8 @@ test("an operation that both builds lose doesn't excuse a scenario that the old 
   run(1, "old", clean, 3);
   see(2);
   assert.equal(next(), 2);
-  run(2, "old", missed);
+  run(2, "old", missed, 2);
+  run(1, "new", missed);
   assert.deepEqual([question.state, question.rule().next], ["undecided", undefined]);
 });
 
@@ -693,4 +695,55 @@ test("all reruns of a rule violation after an upgrade are scheduled at once", ()
     question.rule().next?.wanted.map(({ runs }) => runs),
     [4, 4],
   );
+});
+
+test("a bug that the old build shows once doesn't excuse the same bug in every run of the new build", () => {
+  for (const showing of [bug, known, lead]) {
+    const { question, see, run, decide } = asking(showing);
+    see(2);
+    run(1, "old", showing);
+    assert.equal(question.state, "undecided");
+    decide((side) => (side === "new" ? showing() : clean()));
+    assert.equal(question.state, "new");
+  }
+});
+
+test("a bug of the old build in another scenario doesn't excuse a scenario in which only the new build has it", () => {
+  const { question, run, decide } = asking(bug);
+  run(9, "old", bug, 2);
+  decide((side) => (side === "new" ? bug() : clean()));
+  assert.equal(question.state, "new");
+});
+
+test("a bug that both builds always have takes two runs of the old build, and none once it has shown in three scenarios", () => {
+  assert.deepEqual(decided(bug), { state: "in both", runs: 2 });
+  const { question, run } = asking(bug);
+  for (const number of [7, 8, 9]) run(number, "old", bug);
+  assert.deepEqual([question.state, question.rule().next], ["in both", undefined]);
+});
+
+/** Returns the state of a bug that the old build has shown in another scenario, after runs with these rates. */
+function stateAt(rates: Record<"old" | "own", number>, random: ReturnType<typeof randomStream>) {
+  const { question, run, decide } = asking(bug);
+  run(9, "old", bug);
+  decide((side) => (random.float() < (side === "old" ? rates.old : rates.own) ? bug() : clean()));
+  return question.state;
+}
+
+test(
+  "a bug in half of the runs is missed less than once in 100 times, although the old build has it rarely",
+  SLOW,
+  () => {
+    const random = randomStream("rare old bug");
+    const share = shareOf(2_000, () => stateAt({ old: 0.02, own: 0.5 }, random) === "in both");
+    assert.ok(share < 0.01, `${share}`);
+  },
+);
+
+test("a bug that is equally frequent in both builds nearly always ends as a bug of both", SLOW, () => {
+  const random = randomStream("equal rates");
+  for (const rate of [0.02, 0.1, 0.2, 0.5, 0.9]) {
+    const share = shareOf(200, () => stateAt({ old: rate, own: rate }, random) === "in both");
+    assert.ok(share > 0.9, `${share} at the rate ${rate}`);
+  }
 });

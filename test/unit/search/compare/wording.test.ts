@@ -73,6 +73,37 @@ test("a logged error counts as new unless it replaces an error of the same modul
   assert.equal(isReworded("bad proof", [{ ...error, isGrave: true }, old("no parent")]), false);
 });
 
+test("a logged error counts as reworded only if the old build logs its counterpart at the same events", () => {
+  const isRewordedAt = (oldSeconds: readonly number[], newSeconds: readonly number[]) => {
+    const plan = planOf({ validators: 2, executors: 0 });
+    const run = new Recording(plan);
+    for (const [i, name] of ["old", "new"].entries()) {
+      const life = { node: `validator-${i}`, start: 1 };
+      run.at(0, "node.started", { ...life, handle: "", by: "run", program: { name, version: "0.0.0" } });
+      run.at(2_000, "node.answered", life);
+      run.at(50_000, "node.stopped", { ...life, asked: "SIGINT", ms: 2_000, outcome: "clean", code: 0, signal: null });
+    }
+    const lines = (text: string, seconds: readonly number[]) =>
+      seconds.map((second) => `${new Date(1_000 * second).toISOString()} ERROR chain: ${text}`);
+    readErrors({
+      plan,
+      wallAtStart: 0,
+      nodeKind: {},
+      recorded: [...run.events],
+      events: { emit: run.at.bind(run, 60_000) },
+      cluster: {
+        log: (node: string) => (node === "validator-0" ? lines("cold", oldSeconds) : lines("corrupt", newSeconds)),
+      },
+    } as unknown as RunContext);
+    return questionOn(logging("corrupt"), [["mixed", runWith(wordsIn(run.events))]]).question.isReworded;
+  };
+  const often = Array.from({ length: 20 }, (_, i) => 10 + i);
+  assert.deepEqual([isRewordedAt([1], [1]), isRewordedAt([10], [30]), isRewordedAt(often, often)], [true, true, true]);
+  assert.equal(isRewordedAt([1], [1, 30]), false, "the old error comes only at the start");
+  assert.equal(isRewordedAt([49], [30]), false, "the old error comes only at the stop");
+  assert.equal(isRewordedAt([10], often), false, "the old error comes only once");
+});
+
 test("one logged error of the old build can't count as the earlier wording of two errors that the new build always logs together", () => {
   const errors = [old("no parent"), mine("parent is missing"), mine("bad proof")];
   assert.equal(isReworded("bad proof", errors), false);
@@ -93,7 +124,8 @@ test("new nodes may cause an old node's serious error, so that error doesn't cou
 test("a server error of the old build in a saved scenario excuses the new build only there, because that scenario has its own environment variables", () => {
   const answering = (bug: string) => ({ ...runWith({}), failures: [failureWith({ bug, answers: ["GET /x 500"] })] });
   const observation = findingOf(failureWith({ bug: "new words", answers: ["GET /x 500"] }));
-  const runs = [["new", answering("new words")] as const, ["old", answering("old words")] as const];
+  const control = ["old", answering("old words")] as const;
+  const runs = [["new", answering("new words")] as const, control, control];
   const { question, seen } = questionOn(observation, runs, { ...SCENARIO, renamed: (trial) => trial });
   assert.deepEqual([question.state, seen.has("old", observation)], ["in both", false]);
 });
@@ -149,6 +181,7 @@ test("two warnings don't count as rewordings of each other once either build has
     const observation = findingOf(first.failures[0] ?? assert.fail());
     const { question, seen } = questionOn(observation, [
       ["new", first],
+      ["old", behind("no parent")],
       ["old", behind("no parent")],
     ]);
     seen.add({ scenario: { ...SCENARIO, id: "other" }, first: elsewhere, seconds: 1 }, side);
