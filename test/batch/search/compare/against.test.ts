@@ -419,13 +419,15 @@ test("the cached results of an old build are used only for that same build, vari
   const { search } = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
   const path = join(search.options.saved, "runs.ndjson");
   writeFileSync(path, readFileSync(path, "utf8").replace('"seen":[]', `"seen":["${PANIC}"]`));
-  const same = await compare(buggy("panic-in-task"), HEALTHY, { settles: false });
-  const other = await compare(buggy("panic-in-task"), HARMLESS, { settles: false });
-  assert.deepEqual([same.names["in both"], other.names["in both"]], [[PANIC], undefined]);
-  for (const given of [{ nodeEnv: { FAST_SYNC: "1" } }, { consensus: { k: 12 } }]) {
-    const { names } = await compare(buggy("panic-in-task"), HEALTHY, { settles: false, given });
-    assert.equal(names["in both"], undefined);
-  }
+  const isRecalled = async (old: JsonObject, given = {}) => {
+    const { comparison, names } = await compare(buggy("panic-in-task"), old, { settles: false, given });
+    assert.equal(names["in both"], undefined, "one earlier run doesn't outweigh a run without the panic");
+    const { seen, observations } = comparison.questions;
+    return observations.some(({ name, observation }) => name === PANIC && seen.has("old", observation));
+  };
+  assert.deepEqual([await isRecalled(HEALTHY), await isRecalled(HARMLESS)], [true, false]);
+  for (const given of [{ nodeEnv: { FAST_SYNC: "1" } }, { consensus: { k: 12 } }])
+    assert.equal(await isRecalled(HEALTHY, given), false);
 });
 
 test("if a saved scenario's own settings trigger a bug in the old build, the bug can still count as new in other scenarios", async (t) => {
