@@ -41,6 +41,7 @@ import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
 import { chance, metric } from "../plan/shown.ts";
+import { AGREEMENT_RULES } from "./agreement.rules.ts";
 import { inWindow, listed, notJudged, undecided } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -57,6 +58,7 @@ const MOST_NAMED = 3;
 export const agreement: BuiltInExpectation<typeof noOptions> = {
   kind: "agreement",
   rule: "no two nodes disagree about a final block",
+  rules: AGREEMENT_RULES,
   options: noOptions,
   comes: "always",
   needsChain: true,

@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { observeBlend } from "./chain-rules/blend.ts";
 import { auditBeforeStop, collectAnswers, observeAnswers } from "./chain-rules/observe.ts";
 import { judgeRules } from "./chain-rules/rules.ts";
+import { CHAIN_RULES } from "./chain-rules.rules.ts";
 import { keepUp } from "./keep-up.ts";
 import { standingCheck } from "./kind.ts";
 import { liveness } from "./liveness.ts";
@@ -16,6 +17,7 @@ const FALSE_ALARM = 1e-6;
 export const chainRules = standingCheck<typeof schema>({
   kind: "chain-rules",
   rule: "each node keeps the rules of consensus, and its routes agree with its chain",
+  rules: CHAIN_RULES,
   options: schema,
   // Most of this check's violations don't depend on timing. The others record when their delay began, so that a busy
   // machine can excuse them.

@@ -9,6 +9,7 @@ import { blendDelaySlots } from "../model/node/chain-definition.ts";
 import { panicsOf } from "../model/node/node-stop.ts";
 import type { Violation } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
+import { CLEAN_STOP_RULES } from "./clean-stop.rules.ts";
 import { notJudged } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -28,6 +29,7 @@ type Stop = EventOf<"node.stopped">;
 export const cleanStop: BuiltInExpectation<typeof schema> = {
   kind: "clean-stop",
   rule: "each node stops cleanly and in time when it is asked to",
+  rules: CLEAN_STOP_RULES,
   options: schema,
   comes: "always",
   needsChain: true,

@@ -22,6 +22,7 @@ import { USUAL_SLOTS } from "../plan/forecast.ts";
 import { hasWrittenLimit } from "../plan/request.ts";
 import { aftermathOf } from "../workloads/faults/aftermath.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
+import { CONVERGENCE_RULES } from "./convergence.rules.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import { blurText, judgeLimit } from "./judging/limits.ts";
@@ -50,6 +51,7 @@ const MIN_SLOTS = 2;
 export const convergence: BuiltInExpectation<typeof schema> = {
   kind: "convergence",
   rule: "all nodes soon share one chain after each fault",
+  rules: CONVERGENCE_RULES,
   options: schema,
   comes: "on-request",
   needsChain: true,
@@ -167,7 +169,6 @@ export const convergence: BuiltInExpectation<typeof schema> = {
         longestLagMs: between(Math.max(0, lagMs - gapMs), lagMs, lagMs + gapMs, "polled"),
       };
     },
-    metricBrokenBy: { "not-converged": "slowestMs", "node-fell-behind": "longestLagMs" },
     margins: marginsOf([
       ["slowestMs", "at most", "withinMs", "lag"],
       ["longestLagMs", "at most", "lagMs"],

@@ -21,6 +21,7 @@ import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { percent } from "../plan/bounds.ts";
+import { DATA_AVAILABILITY_RULES } from "./data-availability.rules.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
 import {
   excusesOf,
@@ -59,6 +60,7 @@ type Options = v.InferOutput<typeof schema>;
 export const dataAvailability: BuiltInExpectation<typeof schema> = {
   kind: "data-availability",
   rule: "blobs are in the chain and can be read back",
+  rules: DATA_AVAILABILITY_RULES,
   options: schema,
   comes: "with-workload",
   needsChain: true,
@@ -102,7 +104,6 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
       "survivorSets",
     ],
     latencies: blobLatencies,
-    metricBrokenBy: { "blobs-not-included": "includedPercent", "blobs-not-read": "readPercent" },
     margins: marginsOf([
       ["includedPercent", "at least", "minIncludedPercent", "lost-blobs"],
       ["readPercent", "at least", "minReadPercent", "lost-blobs"],
@@ -153,26 +154,26 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const spare = (least: number, of: readonly unknown[]) => (1 - least / 100) * of.length;
   const broken = [
     inscribedPercent < limits.minInscribedPercent && {
-      kind: "inscriptions-not-included",
+      kind: "inscriptions-not-included" as const,
       text: opening,
       cases: [untilEnd(window.openedAt)],
       allowed: 0,
     },
     includedPercent < limits.minIncludedPercent && {
-      kind: "blobs-not-included",
+      kind: "blobs-not-included" as const,
       text: inclusion,
       cases: sent.filter(({ block }) => block === null).map(({ intended }) => untilEnd(intended)),
       allowed: spare(limits.minIncludedPercent, sent),
     },
     readPercent < limits.minReadPercent && {
-      kind: "blobs-not-read",
+      kind: "blobs-not-read" as const,
       text: reading,
       cases: ofReads(asked.filter((blob) => !isReadBack(blob))),
       allowed: spare(limits.minReadPercent, asked),
     },
-    unsampled > 0 && { kind: "blobs-not-returned", text: missingSamples, cases: samples.cases, allowed: 0 },
+    unsampled > 0 && { kind: "blobs-not-returned" as const, text: missingSamples, cases: samples.cases, allowed: 0 },
     spoiled && {
-      kind: "bad-shares",
+      kind: "bad-shares" as const,
       text: blame,
       cases: ofReads(checked.flatMap((blob) => holdersOfBadShares([blob], excused).map(() => blob))),
       allowed: (limits.maxBadSharesPercent / 100) * shares,

@@ -24,6 +24,7 @@ import { fullOccupancy, stakeOf } from "../model/stake.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
+import { FAIR_SHARE_RULES } from "./fair-share.rules.ts";
 import { conclude, inWindow, listed, undecided } from "./judging/judgements.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -45,6 +46,7 @@ interface Led extends ShareLimits {
 export const fairShare: BuiltInExpectation<typeof schema> = {
   kind: "fair-share",
   rule: "each node made its share of the blocks",
+  rules: FAIR_SHARE_RULES,
   options: schema,
   comes: "on-request",
   needsChain: true,

@@ -1,6 +1,7 @@
 import { type FaultLife, foldFaults } from "../model/evidence/folds/faults.ts";
 import { counted, names } from "../model/evidence/text.ts";
 import { noOptions } from "../plan/bounds.ts";
+import { FAULT_RECOVERY_RULES } from "./fault-recovery.rules.ts";
 import { inWindow, listed, resultWith } from "./judging/judgements.ts";
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
@@ -12,6 +13,7 @@ import type { BuiltInExpectation } from "./kind.ts";
 export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
   kind: "fault-recovery",
   rule: "every fault takes effect, and its target then follows the chain again",
+  rules: FAULT_RECOVERY_RULES,
   options: noOptions,
   comes: "with-workload",
   needsChain: false,

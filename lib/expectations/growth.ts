@@ -19,6 +19,7 @@ import { wholeFromOne } from "../model/plan.ts";
 import { runsIn } from "../model/traits.ts";
 import type { Violation } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
+import { GROWTH_RULES } from "./growth.rules.ts";
 import { undecided } from "./judging/judgements.ts";
 import { recordUsage } from "./judging/poll-nodes.ts";
 import { judgeViolations, kindsBy } from "./judging/violations.ts";
@@ -94,6 +95,7 @@ interface Trend {
 export const growth: BuiltInExpectation<typeof schema> = {
   kind: "growth",
   rule: "memory and disk use per block level off",
+  rules: GROWTH_RULES,
   options: schema,
   comes: "on-request",
   needsChain: true,
@@ -238,7 +240,7 @@ function violationOf({ node, measure, blocks, atMs, gains, totalMiB }: Trend, op
   if (!speedsUp && !gains.every((gain) => gain > limit)) return null;
   const how = speedsUp ? "faster and faster" : `without levelling off at ${limit} KiB per block`;
   const text = `the ${measure.name} of ${node} grew ${how}: by ${gains.map((gain) => gain.toFixed(0)).join(", then ")} KiB per block, over ${blocks} blocks`;
-  const kind = `${measure.name}-${speedsUp ? "grows-faster" : "keeps-growing"}`;
+  const kind: keyof typeof GROWTH_RULES = `${measure.name}-${speedsUp ? "grows-faster" : "keeps-growing"}`;
   return { kind, text, node, atMs, fields: { blocks, kiBPerBlock: Math.round(gains.at(-1) ?? 0) } };
 }
 

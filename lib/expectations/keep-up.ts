@@ -29,6 +29,7 @@ import { slownessMs } from "../workloads/faults/slowness.ts";
 import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import { blurText, judgeLimit } from "./judging/limits.ts";
+import { KEEP_UP_RULES } from "./keep-up.rules.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** Busy nodes miss requests and messages for a few seconds. The default limit on a lag is this time plus some slots. */
@@ -71,6 +72,7 @@ const OFF = switchedOffBy("keep-up");
 export const keepUp: BuiltInExpectation<typeof schema> = {
   kind: "keep-up",
   rule: "every node that should be running follows the chain",
+  rules: KEEP_UP_RULES,
   options: schema,
   comes: "always",
   needsChain: false,

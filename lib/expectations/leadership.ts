@@ -31,6 +31,7 @@ import { notJudged, suspectsIn } from "./judging/judgements.ts";
 import { judgeViolations } from "./judging/violations.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import { standingCheck } from "./kind.ts";
+import { LEADERSHIP_RULES } from "./leadership.rules.ts";
 
 const schema = v.strictObject({
   /**
@@ -44,6 +45,7 @@ const schema = v.strictObject({
 export const leadership = standingCheck<typeof schema>({
   kind: "leadership",
   rule: "every node with stake makes blocks",
+  rules: LEADERSHIP_RULES,
   options: schema,
   // A busy machine can fail this check: a slow node skips its slot if another block for that slot arrives before it
   // starts its own.

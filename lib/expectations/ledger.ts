@@ -7,6 +7,7 @@ import { MAX_FINDINGS, notJudged } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { closeLedger, compareBeforeStop, watchLedger } from "./ledger/audit.ts";
+import { LEDGER_RULES } from "./ledger.rules.ts";
 
 const METRICS = [
   "nodes",
@@ -24,6 +25,7 @@ const METRICS = [
 export const ledger: BuiltInExpectation<typeof noOptions> = {
   kind: "ledger",
   rule: "each node's notes, balances and transactions follow from its chain",
+  rules: LEDGER_RULES,
   options: noOptions,
   comes: "with-wallets",
   needsChain: true,

@@ -24,6 +24,7 @@ import { inWindow, listed, percentText, suspectsIn, undecided } from "./judging/
 import { lateIn, violated, violation } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { LIVENESS_RULES } from "./liveness.rules.ts";
 
 /** The error probabilities of the liveness tests. */
 const schema = v.strictObject({
@@ -44,6 +45,7 @@ const schema = v.strictObject({
 export const liveness: BuiltInExpectation<typeof schema> = {
   kind: "liveness",
   rule: "the chain grew as fast as its stake allows",
+  rules: LIVENESS_RULES,
   options: schema,
   comes: "on-request",
   needsChain: true,
@@ -133,7 +135,6 @@ export const liveness: BuiltInExpectation<typeof schema> = {
       ...["slots", "blocks", "blocksUnseen", "expectedBlocks", "longestGap", "powerAtHalfSpeed"],
       ...["proposals", "expectedProposals"],
     ],
-    metricBrokenBy: { "gap-too-long": "longestGap", "too-few-blocks": "blocks" },
     margins: marginsOf([
       ["longestGap", "at most", "longestGap", "gaps"],
       ["blocks", "at least", "minimumBlocks", "gaps", "expectedBlocks"],

@@ -29,6 +29,7 @@ import {
 } from "./log-errors/findings.ts";
 import { CLOCK_SLACK_MS } from "./log-errors/moments.ts";
 import { readErrors } from "./log-errors/read.ts";
+import { LOG_ERRORS_RULES } from "./log-errors.rules.ts";
 
 /** What to do about errors. A panic always fails. */
 const schema = v.strictObject({
@@ -45,6 +46,7 @@ const schema = v.strictObject({
 export const logErrors: BuiltInExpectation<typeof schema> = {
   kind: "log-errors",
   rule: "no node panics, and none runs on without one of its services",
+  rules: LOG_ERRORS_RULES,
   options: schema,
   comes: "always",
   needsChain: true,

@@ -18,6 +18,7 @@ import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
 import { listed, resultWith, undecided } from "./judging/judgements.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { NO_UNEXPECTED_EXIT_RULES } from "./no-unexpected-exit.rules.ts";
 
 /** A node that doesn't answer for longer than this has hung. Busy nodes miss requests for a few seconds. */
 const HUNG_MS = 30_000;
@@ -40,6 +41,7 @@ const NO_LIMIT = "--set expectations.no-unexpected-exit.options.maxSilenceMs=nul
 export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   kind: "no-unexpected-exit",
   rule: "no node ended or hung by itself",
+  rules: NO_UNEXPECTED_EXIT_RULES,
   options: schema,
   comes: "always",
   needsChain: false,

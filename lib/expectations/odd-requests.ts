@@ -10,6 +10,7 @@ import { mayFailRequests } from "./judging/fault-times.ts";
 import { undecided } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { ODD_REQUESTS_RULES } from "./odd-requests.rules.ts";
 import { withUnsent } from "./operations/unsent-actions.ts";
 
 /** The run notices the exit of a node within this time, in ms. */
@@ -21,6 +22,7 @@ type Asked = EventOf<"request.answered">;
 export const oddRequests: BuiltInExpectation<typeof noOptions> = {
   kind: "odd-requests",
   rule: "nodes answer odd requests in time, never with 5xx, and stay up",
+  rules: ODD_REQUESTS_RULES,
   options: noOptions,
   comes: "with-workload",
   needsChain: true,

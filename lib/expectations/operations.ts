@@ -30,11 +30,13 @@ import { lateEffects } from "./operations/late-effects.ts";
 import { handOvers, neverDone, unexplainedResends } from "./operations/repaired-operations.ts";
 import { withUnsent } from "./operations/unsent-actions.ts";
 import { untestedClaims, untestedIn } from "./operations/untested-operations.ts";
+import { OPERATIONS_RULES } from "./operations.rules.ts";
 
 /** Expects that valid transactions of every kind get into the chain, and that wrong ones never do. */
 export const operations: BuiltInExpectation<typeof noOptions> = {
   kind: "operations",
   rule: "the chain includes valid transactions, no invalid ones, and only one of two that conflict",
+  rules: OPERATIONS_RULES,
   options: noOptions,
   comes: "with-workload",
   needsChain: true,
@@ -189,7 +191,12 @@ function named({ made, operation }: Life): string {
   return `transaction ${made.tx} (${operation}: ${made.what})`;
 }
 
-function findingOn(life: Life, kind: string, text: string, more: Partial<Violation> = {}): Violation {
+function findingOn(
+  life: Life,
+  kind: keyof typeof OPERATIONS_RULES,
+  text: string,
+  more: Partial<Violation> = {},
+): Violation {
   const { operation, made } = life;
   const fields = {
     action: made.n,
@@ -237,7 +244,7 @@ function misanswered(
   isExcused: boolean,
 ): Violation[] {
   const { role, mustRefuse, isEarly } = life.made;
-  const on = (kind: string, does: string) => [
+  const on = (kind: keyof typeof OPERATIONS_RULES, does: string) => [
     findingOn(life, kind, `${node} ${does}`, { node, atMs: t, fields: { status: status ?? null, said } }),
   ];
   const reason = `${atTime(t)} with ${status}: ${said}`;

@@ -18,6 +18,7 @@ import {
   turnsTaken,
 } from "./promptness/duties.ts";
 import { recordBeatenRivals, recordEmptySlots, recordPeers, recordUneven } from "./promptness/record.ts";
+import { PROMPTNESS_RULES } from "./promptness.rules.ts";
 
 /**
  * Expects that simulated nodes make a block in each slot that they win, and pass on each block and transaction at once.
@@ -29,6 +30,7 @@ export const createPromptness = (
 ): BuiltInExpectation<typeof noOptions> => ({
   kind: "promptness",
   rule: "each node makes a block in every slot that it wins, and passes on each block and transaction at once",
+  rules: PROMPTNESS_RULES,
   options: noOptions,
   comes: "on-request",
   needsChain: true,

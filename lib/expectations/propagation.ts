@@ -32,6 +32,7 @@ import { conclude, inWindow, listed, notJudged, suspectsIn, switchedOffBy } from
 import { KnownFaults } from "./judging/known-faults.ts";
 import { casesToProve } from "./judging/limits.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { PROPAGATION_RULES } from "./propagation.rules.ts";
 import { restartFinder } from "./transactions/transaction-spread.ts";
 
 /** A suspect node is watched for this many mean block intervals. That is enough evidence in a five-node network. */
@@ -60,6 +61,7 @@ type Options = v.InferOutput<typeof schema>;
 export const propagation: BuiltInExpectation<typeof schema> = {
   kind: "propagation",
   rule: "every node's blocks reach the chain",
+  rules: PROPAGATION_RULES,
   options: schema,
   comes: "always",
   needsChain: true,

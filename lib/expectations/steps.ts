@@ -9,6 +9,7 @@ import { noOptions } from "../plan/bounds.ts";
 import { resultWith } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { STEPS_RULES } from "./steps.rules.ts";
 
 const MOST_WARNINGS = 20;
 
@@ -16,6 +17,7 @@ const MOST_WARNINGS = 20;
 export const steps: BuiltInExpectation<typeof noOptions> = {
   kind: STEPS,
   rule: "every step passes",
+  rules: STEPS_RULES,
   options: noOptions,
   comes: "with-workload",
   needsChain: false,

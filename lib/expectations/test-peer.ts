@@ -20,6 +20,7 @@ import { CASE_KINDS, type PeerCase } from "../workloads/peer/cases.ts";
 import { undecided } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { TEST_PEER_RULES } from "./test-peer.rules.ts";
 
 const MIB = 1024 * 1024;
 /**
@@ -34,6 +35,7 @@ type Tried = EventOf<"peer.tried">;
 export const testPeer: BuiltInExpectation<typeof noOptions> = {
   kind: TEST_PEER,
   rule: "no node takes an invalid block or one that no node made, and each node still takes and serves valid blocks",
+  rules: TEST_PEER_RULES,
   options: noOptions,
   comes: "with-workload",
   needsChain: true,

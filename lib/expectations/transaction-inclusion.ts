@@ -31,6 +31,7 @@ import { marginsOf } from "./judging/margins.ts";
 import { minSamples } from "./judging/percentiles.ts";
 import { judgeViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { TRANSACTION_INCLUSION_RULES } from "./transaction-inclusion.rules.ts";
 import {
   hopelessLimits,
   inclusionSamples,
@@ -87,6 +88,7 @@ type Options = v.InferOutput<typeof schema>;
 export const transactionInclusion: BuiltInExpectation<typeof schema> = {
   kind: "transaction-inclusion",
   rule: "accepted transactions are in the chain",
+  rules: TRANSACTION_INCLUSION_RULES,
   options: schema,
   comes: "with-workload",
   needsChain: true,
@@ -158,7 +160,6 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
       const proven = count(all.filter(({ isProven }) => isProven));
       return { dropped: between(proven, proven, count(all), "inferred") };
     },
-    metricBrokenBy: { "transactions-not-included": "includedPercent", "transactions-refused": "refusedPercent" },
     margins: marginsOf([
       ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
       ["refusedPercent", "at most", "maxRefusedPercent", "refusals"],

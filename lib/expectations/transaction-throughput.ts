@@ -16,6 +16,7 @@ import { lateIn, violation } from "./judging/lateness.ts";
 import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { TRANSACTION_THROUGHPUT_RULES } from "./transaction-throughput.rules.ts";
 
 /** The minimum rate at which transactions must be included in the chain. */
 const schema = v.strictObject({
@@ -30,6 +31,7 @@ type Options = v.InferOutput<typeof schema>;
 export const transactionThroughput: BuiltInExpectation<typeof schema> = {
   kind: "transaction-throughput",
   rule: "the chain includes enough transactions per block or second",
+  rules: TRANSACTION_THROUGHPUT_RULES,
   options: schema,
   comes: "on-request",
   needsChain: true,

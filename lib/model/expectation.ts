@@ -6,6 +6,7 @@ import type { Measured, Sample } from "./evidence/measured.ts";
 import type { KnownFault } from "./node/known-fault.ts";
 import type { NodeKind } from "./node/node-kind.ts";
 import type { Json, Plan, PlannedComponent } from "./plan.ts";
+import type { Rules } from "./rule.ts";
 import type { RunContext } from "./run-context.ts";
 import type { ValidationError } from "./validation-error.ts";
 import type { Judgement, Margin, OwnJudgement, Topic } from "./verdict.ts";
@@ -102,6 +103,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   readonly kind: string;
   /** Text that completes "It passes if". The manual lists it, and `plan` prints it unless the check has `describe`. */
   readonly rule: string;
+  /** The kinds of violation and warning that it reports, in the order in which `explain` lists them. */
+  readonly rules?: Rules;
   /** Schema of its options, with their defaults. Unless their type says otherwise, functions get checked options. */
   readonly options: Schema;
   /**
@@ -221,11 +224,6 @@ interface Results<Options> {
   latencies?(evidence: Evidence, window: Window): readonly Sample[];
   /** Pairs the metrics of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
-  /**
-   * Maps each kind of violation to the metric whose limit it breaks, so that a report about one limit shows only the
-   * violations of that limit.
-   */
-  readonly metricBrokenBy?: Readonly<Record<string, string>>;
   /**
    * Further sections of the run's history in which the diagnosis looks for the cause of a failure, besides the sections
    * that `margins` names.

@@ -1,5 +1,5 @@
+import { nameViolation } from "../expectations/all-rules.ts";
 import { knownFaultsFor } from "../expectations/judging/known-faults.ts";
-import { nameViolation } from "../expectations/titles.ts";
 
 import { Excuses } from "../model/evidence/judgement/excuses.ts";
 

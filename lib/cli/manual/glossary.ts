@@ -2,12 +2,15 @@
 
 import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { ERROR_PAGES } from "../../core/error-pages.ts";
+import { SHARED_RULES } from "../../expectations/all-rules.ts";
+import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { assetText } from "../../host/runtime/self.ts";
+import type { Rules } from "../../model/rule.ts";
 import { ENVIRONMENT } from "../../plan/environment.ts";
 import { ORIGINAL_VARIABLES } from "../../plan/original-variables.ts";
 import { EXIT } from "../exit-codes.ts";
 import { OTHER_VARIABLES } from "../other-variables.ts";
-import { CHECK_TEXTS, type CheckText, SHARED_VIOLATIONS, type ViolationText } from "./check-texts.ts";
+import { CHECK_TEXTS } from "./check-texts.ts";
 
 export interface Entry {
   readonly name: string;
@@ -53,39 +56,37 @@ function errorEntries(): readonly Entry[] {
 }
 
 function checkEntries(): readonly Entry[] {
-  const ofChecks = Object.entries<CheckText>(CHECK_TEXTS).flatMap(([check, { catches, misses, violations = [] }]) => {
+  const ofChecks = Object.entries(CHECK_TEXTS).flatMap(([check, { catches, misses }]) => {
     const more = `checks#${check}`;
-    const parts = violationEntries(violations, `the check ${check}`).map((entry) => ({ ...entry, more }));
+    const { rules = {} } = BUILT_IN_EXPECTATIONS.get(check) ?? {};
+    const parts = violationEntries(rules, `the check ${check}`).map((entry) => ({ ...entry, more }));
     const names =
       parts.length > 0 ? [`Its rules and kinds of violation: ${listed(parts.map(({ name }) => name))}`] : [];
     const paragraphs = [catches.join(" "), "Its limits:", ...misses.map((text) => `- ${text}`), ...names];
     return [{ name: check, summary: "a check", paragraphs, more }, ...parts];
   });
-  return [...ofChecks, ...violationEntries(SHARED_VIOLATIONS, "any check")];
+  return [...ofChecks, ...violationEntries(SHARED_RULES, "any check")];
 }
 
-function violationEntries(violations: readonly ViolationText[], owner: string): readonly Entry[] {
-  const rules = [...new Set(violations.flatMap(({ rules = [] }) => rules))].map((name) => ({
-    name,
-    summary: `a rule of ${owner}`,
-    paragraphs: violations
-      .filter(({ rules }) => rules?.includes(name))
-      .flatMap(({ kinds, meaning }) => [
-        meaning,
-        `A node that breaks this rule gets the violation ${listed(kinds, " or ")}.`,
-      ]),
+function violationEntries(rules: Rules, owner: string): readonly Entry[] {
+  const all = Object.entries(rules).map(([id, rule]) => ({ id, ...rule }));
+  const ofChain = [...new Set(all.flatMap(({ partOf = [] }) => partOf))].map((name) => {
+    const parts = all.filter(({ partOf }) => partOf?.includes(name));
+    const paragraphs = [...Map.groupBy(parts, ({ explanation }) => explanation)].flatMap(([explanation, alike]) => {
+      const ids = alike.map(({ id }) => id);
+      return [explanation, `A node that breaks this rule gets the violation ${listed(ids, " or ")}.`];
+    });
+    return { name, summary: `a rule of ${owner}`, paragraphs };
+  });
+  const kinds = all.map(({ id, partOf, explanation, isWarning, fields }) => ({
+    name: id,
+    summary: `${isWarning ? "a warning" : "a violation"} of ${owner}`,
+    paragraphs: [
+      partOf ? `A node broke the rule ${listed(partOf, " or ")}: ${explanation}` : explanation,
+      ...(fields ? [`A known bug can match these fields: ${fields}.`] : []),
+    ],
   }));
-  const kinds = violations.flatMap(({ kinds, rules, meaning, isWarning, fields }) =>
-    kinds.map((name) => ({
-      name,
-      summary: `${isWarning ? "a warning" : "a violation"} of ${owner}`,
-      paragraphs: [
-        rules ? `A node broke the rule ${listed(rules, " or ")}: ${meaning}` : meaning,
-        ...(fields ? [`A known bug can match these fields: ${fields}.`] : []),
-      ],
-    })),
-  );
-  return [...rules, ...kinds];
+  return [...ofChain, ...kinds];
 }
 
 function variableEntries(): readonly Entry[] {

@@ -8,6 +8,7 @@ import type { SlotClock } from "../../model/evidence/folds/window.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Violation } from "../../model/verdict.ts";
+import type { RuleId } from "../all-rules.ts";
 
 export type View = EventOf<"chain.view">;
 
@@ -158,7 +159,7 @@ export function ancestorAt({ blocks }: Facts, id: HeaderId, height: number): Hea
 
 /** Returns a finding about the node of an event. */
 export function breach(
-  kind: string,
+  kind: RuleId,
   { node, t }: { readonly node: string; readonly t: number },
   did: string,
   fields: Violation["fields"],

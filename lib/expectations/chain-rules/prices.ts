@@ -4,6 +4,7 @@ import type { HeaderId } from "../../model/chain/types.ts";
 import type { EventOf } from "../../model/events/events.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import type { Violation } from "../../model/verdict.ts";
+import type { RuleId } from "../all-rules.ts";
 import { breach, type Facts, short } from "./facts.ts";
 
 type Priced = EventOf<"block.priced">;
@@ -43,7 +44,7 @@ export function* pricesFollowUse(facts: Facts): Iterable<Violation> {
   if (all("block.priced").length === 0) return;
   const uses = usesOf(facts);
   const byBlock = Map.groupBy(all("block.priced"), ({ block }) => block);
-  const wrong = (priced: Priced, price: Price, kind: string, why: string, more = {}) => {
+  const wrong = (priced: Priced, price: Price, kind: RuleId, why: string, more = {}) => {
     const { block, [price]: said } = priced;
     const did = `had a price of ${said} for ${price} after block ${short(block)} at height ${blocks.get(block)?.height}, ${why}`;
     return breach(kind, priced, did, { price, block, said, ...more });

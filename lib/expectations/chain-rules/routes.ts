@@ -5,13 +5,14 @@ import type { EventOf } from "../../model/events/events.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
 import { atTime } from "../../model/evidence/text.ts";
 import type { Violation } from "../../model/verdict.ts";
+import type { RuleId } from "../all-rules.ts";
 import { type Connection, connectionsOf } from "./connections.ts";
 import { keepsPlan } from "./consensus.ts";
 import { ancestorAt, breach, cameWithOnline, type Facts, type Life, lifeOf, runningMs, short } from "./facts.ts";
 
 type Mismatch = EventOf<"chain.mismatch">;
 
-const MISMATCHES: Readonly<Record<Mismatch["about"], { kind: string; did(found: Mismatch): string }>> = {
+const MISMATCHES: Readonly<Record<Mismatch["about"], { kind: RuleId; did(found: Mismatch): string }>> = {
   headers: {
     kind: "headers-differ",
     did: ({ block, said, seen }) =>

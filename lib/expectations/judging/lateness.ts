@@ -2,7 +2,7 @@ import { Excuses, type Lateness } from "../../model/evidence/judgement/excuses.t
 import type { Span } from "../../model/evidence/span.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Judgement, Violation } from "../../model/verdict.ts";
-import { nameViolation } from "../titles.ts";
+import { nameViolation, type RuleId } from "../all-rules.ts";
 import { MAX_FINDINGS } from "./judgements.ts";
 
 /**
@@ -17,7 +17,7 @@ export function lateIn({ from, to }: Span, lateByMs?: number): Lateness {
  * Creates a violation. If `late` gives the period of a delay, a busy machine during that period can excuse the
  * violation.
  */
-export function violation(kind: string, text: string, late: Lateness = {}, node?: string): Violation {
+export function violation(kind: RuleId, text: string, late: Lateness = {}, node?: string): Violation {
   return { kind, text, ...(node !== undefined && { node }), ...late, fields: {} };
 }
 
@@ -44,7 +44,7 @@ function withEachBug(all: readonly Violation[]): readonly Violation[] {
 
 /** A limit on how many cases may be late. */
 interface Counted {
-  readonly kind: string;
+  readonly kind: RuleId;
   readonly text: string;
   readonly cases: readonly Lateness[];
   readonly allowed: number;

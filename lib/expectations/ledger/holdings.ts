@@ -2,6 +2,7 @@ import { must } from "../../core/errors.ts";
 import type { NoteId } from "../../model/chain/types.ts";
 import type { Account, Holdings } from "../../model/node/chain-ledger.ts";
 import type { Violation } from "../../model/verdict.ts";
+import type { LedgerRuleId } from "../ledger.rules.ts";
 import { type BlockPlace, balanceOf, blockText, type ModelState, notesOf } from "./state.ts";
 import { type Doubt, findingOn, type Visit } from "./visit.ts";
 
@@ -118,7 +119,7 @@ export async function explainHoldings(visit: Visit, account: Account, others: nu
 }
 
 interface Cause {
-  readonly kind: string;
+  readonly kind: LedgerRuleId;
   readonly note: NoteId;
   /** Describes the difference, as the rest of a sentence that begins with the node's name. */
   readonly text: string;

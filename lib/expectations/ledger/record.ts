@@ -1,7 +1,7 @@
 import type { EventData, EventSink } from "../../model/events/events.ts";
 import { type KnownFault, recognises } from "../../model/node/known-fault.ts";
 import type { Violation } from "../../model/verdict.ts";
-import { nameViolation } from "../titles.ts";
+import { nameViolation } from "../all-rules.ts";
 import type { Replayed } from "./rules.ts";
 import { blockText } from "./state.ts";
 import { findingOn } from "./visit.ts";

@@ -13,6 +13,7 @@ import type {
   Operation,
   SpentRoot,
 } from "../../model/node/chain-ledger.ts";
+import type { LedgerRuleId } from "../ledger.rules.ts";
 import {
   type BlockPlace,
   blockText,
@@ -25,7 +26,7 @@ import {
 
 /** A rule that a block breaks. */
 export interface Breach {
-  readonly kind: string;
+  readonly kind: LedgerRuleId;
   /** The transaction that breaks the rule. Null if the block itself breaks it. */
   readonly tx: TxHash | null;
   /** Describes the violation, as the rest of a sentence that begins with "the transaction". */
@@ -259,7 +260,7 @@ class Draft {
   }
 
   /** Records a violation, unless it relies on a `part` of the ledger that an unknown operation may have changed. */
-  #breach(part: LedgerPart | null, kind: string, does: string): void {
+  #breach(part: LedgerPart | null, kind: LedgerRuleId, does: string): void {
     if (part === null || !this.#unknown.has(part)) this.#breaches.push({ kind, tx: this.#tx?.tx ?? null, does });
   }
 

@@ -5,6 +5,7 @@ import type { BlockFeed } from "../../model/feed.ts";
 import type { ChainLedger, LedgerReader } from "../../model/node/chain-ledger.ts";
 import type { CallOptions } from "../../model/node/node-client.ts";
 import type { Metric, Violation } from "../../model/verdict.ts";
+import type { LedgerRuleId } from "../ledger.rules.ts";
 import type { RecentActivity } from "./recent-activity.ts";
 import type { BlockPlace, ModelState } from "./state.ts";
 
@@ -39,7 +40,7 @@ export interface Doubt {
 /** @param block the first block at which the model and the node differ */
 export function findingOn(
   { name }: Pick<Visit, "name">,
-  kind: string,
+  kind: LedgerRuleId,
   text: string,
   block: BlockPlace,
   fields: Readonly<Record<string, Metric>> = {},

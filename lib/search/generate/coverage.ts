@@ -1,3 +1,4 @@
+import { findRule } from "../../expectations/all-rules.ts";
 import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { foldChain } from "../../model/evidence/folds/chain.ts";
@@ -165,7 +166,7 @@ export function cutsShort(event: RunEvent): boolean {
 
 function untestedIn({ warnings = [] }: JudgedExpectation): [string, string][] {
   return warnings
-    .filter(({ kind }) => kind === "untested" || kind === "unknown-form")
+    .filter(({ kind }) => findRule(kind)?.isUntested)
     .map(({ fields, text }) => [String(fields["act"] ?? fields["operation"]), text]);
 }
 

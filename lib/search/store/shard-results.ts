@@ -13,6 +13,7 @@ import { jsonOrNull } from "../../host/files/attempt.ts";
 import { isOwnFile, type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { counted, names } from "../../model/evidence/text.ts";
 import { applyRequest, unmetText } from "../../model/request.ts";
+import { LEAD_KINDS } from "../../model/rule.ts";
 import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import { linesRows } from "../../report/lines-rows.ts";
 import { printable } from "../../report/printable.ts";
@@ -28,7 +29,7 @@ import { unreachedStates } from "../explore/verdict.ts";
 import { type History, HistorySchema, joinHistories, sumOfCounts } from "../page/history.ts";
 import { WORST_FIRST } from "../triage/harm.ts";
 import { checkOf } from "../triage/identity.ts";
-import { LEAD_KINDS, LEAD_STATES, type LeadResult, openLeadsText } from "../triage/lead.ts";
+import { LEAD_STATES, type LeadResult, openLeadsText } from "../triage/lead.ts";
 
 const counts = v.record(v.string(), v.number());
 const COUNTS = {

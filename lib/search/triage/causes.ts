@@ -12,11 +12,12 @@
  */
 import { digestOf } from "../../core/canonical-json.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { findRule, nameViolation } from "../../expectations/all-rules.ts";
 import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
 import { type Culprit, talliesOf } from "../../expectations/diagnosis/culprits.ts";
 import type { Cause, History } from "../../expectations/diagnosis/history.ts";
 import type { Logged } from "../../expectations/diagnosis/warnings.ts";
-import { type Named, nameFailure, nameViolation, panicTitle, quoted, refusalIn } from "../../expectations/titles.ts";
+import { type Named, nameFailure, panicTitle, quoted, refusalIn } from "../../expectations/titles.ts";
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
@@ -241,12 +242,9 @@ function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
   };
 }
 
-/** The violations that any request gets if its node crashes, even if the request didn't cause the crash. */
-const UNANSWERED = ["exit-on-request", "silent-after-request", "connection-dropped", "no-answer"];
-
 /** Returns the exit of a node that left a request unanswered, if a panic caused that exit. */
 function crashBehind({ kind, node, atMs = 0, lateSinceMs }: Violation, remains: Remains): Traced | undefined {
-  if (!UNANSWERED.includes(kind)) return undefined;
+  if (!findRule(kind)?.isUnanswered) return undefined;
   const own = remains.events.filter((one) => "node" in one && one.node === node);
   const sentAt = own.filter((one) => one.type === "request.answered").find(({ t }) => t === atMs)?.sentAt;
   const started = own

@@ -221,12 +221,12 @@ export function violationsOf(
   finding: string,
   recorded: Pick<Evidence, "plan" | "events">,
 ): readonly Violation[] {
-  const { kindsOfViolation, metricBrokenBy = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results ?? {};
+  const { rules, results: { kindsOfViolation } = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind) ?? {};
   const all = unexplained(judged, recorded);
   if (kindsOfViolation)
     return all.filter((one) => kindsOfViolation({ ...judged, violations: [one] }, recorded).includes(finding));
   const limit = brokenLimits(judged).find(({ name }) => name === finding);
-  const ofLimit = all.filter(({ kind }) => limit && (metricBrokenBy[kind] ?? limit.figure) === limit.figure);
+  const ofLimit = all.filter(({ kind }) => limit && (rules?.[kind]?.metric ?? limit.figure) === limit.figure);
   return ofLimit.length > 0 ? ofLimit : all;
 }
 

@@ -1,5 +1,6 @@
 /** Rates the harm of a finding, using only what the evidence shows. */
 
+import { findRule } from "../../expectations/all-rules.ts";
 import { isExpectationThat } from "../../model/traits.ts";
 import type { Flaw } from "../../workloads/traffic/operations/flaws.ts";
 import type { Need } from "../shrink/experiments.ts";
@@ -20,19 +21,6 @@ export const HARMS = {
 export type Harm = keyof typeof HARMS;
 export const WORST_FIRST = Object.keys(HARMS) as Harm[];
 
-/** These violations mean that the chain has accepted a transaction that spends money the sender doesn't own. */
-const MONEY = [
-  "value-created",
-  "fee-too-low",
-  "spent-twice",
-  "spent-unknown-note",
-  "spent-foreign-note",
-  "spent-locked-note",
-  "note-created-twice",
-  "included-twice",
-  "both-rivals-included",
-  "wrong-included",
-];
 /** These flaws only make a transaction malformed. It spends no money that the sender doesn't own. */
 const FLAWS_OF_FORM: readonly string[] = [
   "no-inputs",
@@ -53,12 +41,10 @@ const FLAWS_OF_FORM: readonly string[] = [
   "withdrawn-twice",
   "stale-nonce",
 ] satisfies Flaw[];
-const FATAL_REQUEST = ["exit-on-request", "silent-after-request"];
-const STANDSTILL = ["chain-stalled", "chain-stood-still", "gap-too-long"];
 
 /** Returns true if a failure is a block with an invalid transaction, which a healthy node refuses. */
 export function isInvalidInclusion(failure: Failure | undefined): boolean {
-  return MONEY.includes(failure?.trace?.rule ?? "");
+  return findRule(failure?.trace?.rule)?.impact === "money";
 }
 
 /**
@@ -70,10 +56,11 @@ export function harmOf(symptoms: readonly Failure[], needs: readonly Need[], has
   const isSent = !hasFaults && needs.some(({ type }) => type === "traffic");
   const harms = symptoms.map(({ expectation: kind, identity, trace }): Harm => {
     const role = roleOf({ identity });
-    const { rule = "", flaw = "", story } = trace ?? {};
-    const stops = role === "crash" || STANDSTILL.includes(rule);
-    if (MONEY.includes(rule) && !FLAWS_OF_FORM.includes(flaw)) return "money";
-    if (FATAL_REQUEST.includes(rule) || (stops && (isSent || story?.isAfterRequest))) return "attack";
+    const { rule, flaw = "", story } = trace ?? {};
+    const impact = findRule(rule)?.impact;
+    const stops = role === "crash" || impact === "standstill";
+    if (impact === "money" && !FLAWS_OF_FORM.includes(flaw)) return "money";
+    if (impact === "attack" || (stops && (isSent || story?.isAfterRequest))) return "attack";
     if (isExpectationThat("judgesOffers")({ kind })) return "peer";
     if (stops) return role === "crash" ? "crash" : "standstill";
     if (isExpectationThat("forbidsForks")({ kind })) return isSent ? "attack" : "fork";

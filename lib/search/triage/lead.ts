@@ -1,10 +1,10 @@
 /** Finds leads: suspicious behaviour in a run that fails none of its checks. */
 
 import * as v from "valibot";
+import { findRule, nameViolation } from "../../expectations/all-rules.ts";
 import { hasTrait } from "../../expectations/built-in.ts";
 import { CLOCK_SLACK_MS } from "../../expectations/log-errors/moments.ts";
 import { FAILED_WRITE } from "../../expectations/log-errors/read.ts";
-import { nameViolation } from "../../expectations/titles.ts";
 import { foldProposals, logsNoBlock } from "../../model/evidence/folds/leaders.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
@@ -12,16 +12,10 @@ import { findWindow } from "../../model/evidence/folds/window.ts";
 import { stemOf } from "../../model/evidence/log-groups.ts";
 import { atTime, counted, seconds } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
+import { LEAD_KINDS } from "../../model/rule.ts";
 import type { Verdict, Violation } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { cutsShort, isExcused, reasonOf } from "../generate/coverage.ts";
-
-/**
- * The kinds of anomaly. `error`: a line that healthy nodes don't log. `undecided`: a check couldn't decide.
- * `tolerance`: a check passed only because of its generous limit. `repair`: the runner helped a node. `chance`: bad
- * luck in the lottery may explain it. `warning`: any other.
- */
-export const LEAD_KINDS = ["error", "undecided", "tolerance", "repair", "chance", "warning"] as const;
 
 /** An anomaly: suspicious behaviour in a run that fails no check. The output and the docs call it a lead. */
 export interface Lead {
@@ -100,24 +94,6 @@ export function showHarm(leads: readonly Lead[] = []): boolean {
 
 type Recorded = Pick<Evidence, "plan" | "events">;
 
-/** Maps each kind of warning to a kind of anomaly. Null if it isn't about the nodes, or is already in the verdict. */
-const OF_WARNING: Readonly<Record<string, Lead["kind"] | null>> = {
-  "log-error": "error",
-  "connection-lost": "repair",
-  "wallet-behind": "repair",
-  "handed-over": "tolerance",
-  "stopped-leading": "chance",
-  "leads-too-rarely": "chance",
-  "provider-inactive": "chance",
-  // Ignore this warning: it only counts errors, and two builds with different wording seem to log twice as many.
-  "more-log-errors": null,
-  "known-fault-absent": null,
-  "empty-group": null,
-  "unsent-actions": null,
-  "unknown-form": null,
-  unsupported: null,
-  untested: null,
-};
 /** The fields that distinguish warnings of the same kind. */
 const TELLING = ["route", "status", "usualError", "operation"];
 /** A silence or lag of this many ms counts as an anomaly, even if its check allows more. */
@@ -182,7 +158,7 @@ function isOfFullDisk({ node, atMs = 0, fields }: Violation, events: Recorded["e
 
 function ofWarning(expectation: string, finding: Violation, recorded: Recorded): Lead[] {
   const { kind: warning, text, atMs, count = 1, fields } = finding;
-  const kind = OF_WARNING[warning];
+  const kind = findRule(warning)?.lead;
   // A test peer case that stayed untested only for lack of a log line isn't an anomaly of the node.
   if (kind === null || fields["isFromLog"]) return [];
   const title = nameViolation(finding)?.title;

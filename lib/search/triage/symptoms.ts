@@ -6,6 +6,7 @@
  * 3. Each remaining failure joins the bundle of the same bug, or of a crash or a symptom of the same node.
  */
 
+import type { RuleId } from "../../expectations/all-rules.ts";
 import { hasTrait } from "../../expectations/built-in.ts";
 import { type Failure, mainFailures } from "./failure.ts";
 import { harmOf } from "./harm.ts";
@@ -36,9 +37,11 @@ function isLogged({ expectation: kind }: Failure): boolean {
   return hasTrait("readsPanics")({ kind });
 }
 
-const isAcceptance = ({ trace }: Failure) => trace?.rule === "wrong-accepted";
+const breaks = (trace: Failure["trace"], id: RuleId) => trace?.rule === id;
 
-const isUnanswered = ({ trace }: Failure) => trace?.rule === "no-answer";
+const isAcceptance = ({ trace }: Failure) => breaks(trace, "wrong-accepted");
+
+const isUnanswered = ({ trace }: Failure) => breaks(trace, "no-answer");
 
 /**
  * Returns true if an unanswered request only waited for a service that had ended, or that never began to make blocks.
@@ -47,7 +50,7 @@ const isUnanswered = ({ trace }: Failure) => trace?.rule === "no-answer";
 function waitsForService(failure: Failure, { trace: other }: Failure): boolean {
   const { story, atMs = 0 } = failure.trace ?? {};
   if (!other || !isUnanswered(failure)) return false;
-  const hasNeverLed = other.rule === "stopped-leading" && other.atMs === other.story?.restartedAt;
+  const hasNeverLed = breaks(other, "stopped-leading") && other.atMs === other.story?.restartedAt;
   if (!other.endsService && !hasNeverLed) return false;
   return story?.restartedAt === other.story?.restartedAt && atMs >= (other.atMs ?? 0);
 }
@@ -66,9 +69,9 @@ export function beginsWith(failure: Failure, main: Failure): boolean {
   // A bug that creates money must not be listed as a mere symptom of a lesser bug.
   if (harmOf([failure], [], true) === "money" && harmOf([main], [], true) !== "money") return false;
   // An invalid transaction gets into a block only after a node has accepted it, so both failures are one bug.
-  if (isAcceptance(failure) && other.rule === "wrong-included") return own.flaw === other.flaw;
+  if (isAcceptance(failure) && breaks(other, "wrong-included")) return own.flaw === other.flaw;
   // A node that has stopped making blocks explains why the chain has too few.
-  if (own.rule === "too-few-blocks" && other.rule === "stopped-leading") return true;
+  if (breaks(own, "too-few-blocks") && breaks(other, "stopped-leading")) return true;
   const apartMs = Math.abs(own.atMs - other.atMs);
   // Don't require the same node here, because an error in one node can delay another.
   if (isLogged(main) && roleOf(main) === "proof" && roleOf(failure) === "symptom") return apartMs <= NOTICE_MS;

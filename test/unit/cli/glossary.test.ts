@@ -27,7 +27,7 @@ test("explain describes each check, each rule of the chain and each kind of viol
   assert.deepEqual(
     [...BUILT_IN_EXPECTATIONS.keys(), ...rules, ...kinds].filter((name) => !described.has(name)),
     [],
-    "describe each in lib/cli/manual/check-texts.ts",
+    "describe a check in lib/cli/manual/check-texts.ts, and anything else in its check's file of rules",
   );
 });
 

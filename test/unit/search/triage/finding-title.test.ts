@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CHECK_TEXTS } from "../../../../lib/cli/manual/check-texts.ts";
+import { nameViolation } from "../../../../lib/expectations/all-rules.ts";
+import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
 import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history.ts";
-import { nameViolation } from "../../../../lib/expectations/titles.ts";
 import { scenario } from "../../../../lib/index.ts";
 import type { Violation } from "../../../../lib/model/verdict.ts";
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
@@ -47,8 +47,8 @@ const titlesOf = (failures: readonly Failure[]) => failures.map(({ trace }) => t
 
 /** Returns the kinds that `explain` describes, without those that are only warnings. */
 function documentedKinds(): readonly string[] {
-  const described = Object.values(CHECK_TEXTS).flatMap(({ violations = [] }) => violations);
-  return described.flatMap(({ kinds, isWarning }) => (isWarning ? [] : kinds)).filter((kind) => !kind.includes(" "));
+  const described = [...BUILT_IN_EXPECTATIONS.values()].flatMap(({ rules = {} }) => Object.entries(rules));
+  return described.flatMap(([kind, { isWarning }]) => (isWarning ? [] : kind)).filter((kind) => !kind.includes(" "));
 }
 
 test("every kind of violation has a short title without numbers", () => {

@@ -1,0 +1,12 @@
+import { type Rules, rule } from "../model/rule.ts";
+
+export const CONVERGENCE_RULES = {
+  "not-converged": rule.plain("the nodes take too long to agree on one chain again", {
+    explanation: "The nodes didn't share one chain soon enough after a fault.",
+    metric: "slowestMs",
+  }),
+  "node-fell-behind": rule.plain("a node that no fault has hit falls behind", {
+    explanation: "A node fell behind the others, although no fault affected it.",
+    metric: "longestLagMs",
+  }),
+} satisfies Rules;

@@ -1,0 +1,7 @@
+import { type Rules, rule } from "../model/rule.ts";
+
+export const FAIR_SHARE_RULES = {
+  "unfair-share": rule.plain("a node's share of the blocks doesn't match its stake", {
+    explanation: "A node made more or fewer blocks than its stake explains.",
+  }),
+} satisfies Rules;
