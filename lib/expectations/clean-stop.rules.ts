@@ -19,9 +19,12 @@ export const CLEAN_STOP_RULES = {
     fields: "`node`, `atEnd`, `code`, `signal`",
     signature: describeEnd,
   }),
-  "panic-at-stop": rule.plain((fields) => panicTitle(fields, " while it stops,"), {
-    explanation: "The node logged a panic while it was stopping.",
-    fields: "`node`, `atEnd`, `location`, `message`",
-    signature: ({ location, message }) => String(location ?? quotedName(message)),
-  }),
+  "panic-at-stop": rule.plain(
+    (fields) => panicTitle(fields, fields["location"] ? " while it stops," : " while it stops"),
+    {
+      explanation: "The node logged a panic while it was stopping.",
+      fields: "`node`, `atEnd`, `location`, `message`",
+      signature: ({ location, message }) => String(location ?? quotedName(message)),
+    },
+  ),
 } satisfies Rules;

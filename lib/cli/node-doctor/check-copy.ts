@@ -2,7 +2,7 @@ import { NotCopyable } from "../../host/dev-proofs/embedded-keys.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { SignalInterrupt } from "../../host/processes/signal-interrupt.ts";
 import { newRunId } from "../../host/run-folder/run-folder.ts";
-import { flawOfProofs } from "../../nodes/logos/assumptions/try-all.ts";
+import { type Flaw, flawOfProofs } from "../../nodes/logos/assumptions/try-all.ts";
 import { findProgram, type LogosProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
@@ -24,13 +24,19 @@ async function withOwnFiles({ path }: LogosProgram, env: CliContext["env"]): Pro
   });
 }
 
-/** Starts nodes of a new test copy. Returns how they fail, or null if they work. */
-export async function flawOfCopy(given: LogosProgram, env: CliContext["env"]): Promise<string | null> {
+/** Starts nodes of a new test copy. Returns how they fail, or null if they work as well as the original's. */
+export async function flawOfCopy(original: LogosProgram, copy: string, env: CliContext["env"]): Promise<string | null> {
+  const flaw = await findFlaw({ ...original, path: copy }, "a new test copy", env);
+  // A bug of the build shows in its copy too. The runs must find that bug, so it is no reason to refuse dev proofs.
+  if (!flaw || flaw.name === (await findFlaw(original, "the unchanged executable", env))?.name) return null;
+  return `it breaks the assumption "${flaw.name}": ${flaw.how}`;
+}
+
+async function findFlaw(given: LogosProgram, what: string, env: CliContext["env"]): Promise<Flaw | undefined> {
   // Don't use the user's ready-made node files: they have their own start time, nodes and wallets, and the checks need
   // ours.
-  const copy = given.sample.startMs === undefined ? given : await withOwnFiles(given, env);
-  const tell = () =>
-    notes.info(printable(`checking a new test copy of ${PROGRAM} ${copy.fullVersion}, with dev proofs`));
+  const program = given.sample.startMs === undefined ? given : await withOwnFiles(given, env);
+  const tell = () => notes.info(printable(`checking ${what} of ${PROGRAM} ${program.fullVersion}`));
   tell();
   const stop = every(systemClock, PROGRESS_MS, tell);
   // Handle signals here, so that an interrupt removes the nodes and the unchecked copy, whichever command is running.
@@ -39,7 +45,7 @@ export async function flawOfCopy(given: LogosProgram, env: CliContext["env"]): P
   process.once("SIGINT", onSignal).once("SIGTERM", onSignal);
   try {
     return await onSomeClock("fast if possible", (clock) =>
-      onSite(copy, newRunId(wallNow()), interrupt.signal, flawOfProofs, clock),
+      onSite(program, newRunId(wallNow()), interrupt.signal, flawOfProofs, clock),
     );
   } finally {
     stop();

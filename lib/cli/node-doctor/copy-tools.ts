@@ -7,6 +7,6 @@ export function copyTools(env: CliContext["env"]): CopyTools {
   return {
     cacheFolder: cacheFolder(env),
     // Imported on demand, because the code for real nodes is slow to load.
-    flawOf: async (copy) => await (await import("./check-copy.ts")).flawOfCopy(copy, env),
+    flawOf: async (original, copy) => await (await import("./check-copy.ts")).flawOfCopy(original, copy, env),
   };
 }

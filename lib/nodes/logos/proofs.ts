@@ -13,8 +13,8 @@ import type { LogosProgram } from "./program.ts";
 /** The tools that make test copies. */
 export interface CopyTools {
   readonly cacheFolder: string | null;
-  /** Starts nodes from a new test copy. Returns a description of how they fail, or null if they work. */
-  flawOf(copy: LogosProgram): Promise<string | null>;
+  /** Starts nodes from a build's new test copy. Returns how they fail where the build doesn't, or null if they work. */
+  flawOf(original: LogosProgram, copy: string): Promise<string | null>;
 }
 
 interface Objections {
@@ -89,7 +89,7 @@ async function copyOf(build: Build, tools: CopyTools | undefined): Promise<Build
   if (executable.image) return `${executable.image} is an image`;
   try {
     const path = await cachedTestCopy(build.path, tools?.cacheFolder ?? null, async (copy) => {
-      const flaw = await tools?.flawOf({ ...build, path: copy });
+      const flaw = await tools?.flawOf(build, copy);
       if (flaw) throw new NotCopyable(`has a test copy that doesn't work: ${flaw}`);
     });
     const copied = named && { named: { ...named, copySha256: await programDigest(path) } };

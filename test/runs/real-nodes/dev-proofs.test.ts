@@ -130,6 +130,21 @@ test("a comparison is refused if one build is a test copy with dev proofs and th
   }
 });
 
+test("a test copy isn't blamed for a flaw that the unchanged executable has too", { skip }, async (t) => {
+  const planWith = async (flawed: string) => {
+    const { cwd, run } = project(t);
+    const script = `#!/bin/sh
+tail -n 1 ${cwd}/starts.txt 2>/dev/null | grep -q ${flawed} && export STAND_IN_CHANGE="field /cryptarchia/info tip"
+exec ${STAND_IN} "$@"
+`;
+    writeFileSync(join(cwd, "flawed"), script, { mode: 0o755 });
+    return await run(["plan", "a.scenario.ts", "--node-bin", keyedNode(cwd, join(cwd, "flawed")), "--proofs", "dev"]);
+  };
+  const both = await planWith("logos-blockchain-node");
+  assert.match(both.stdout, /, with dev proofs/, both.stderr);
+  assert.match((await planWith("test-copy")).stderr, /has\s+a\s+test\s+copy\s+that\s+doesn't\s+work/);
+});
+
 test("the test-copy task never replaces the executable that it copies", { skip }, async (t) => {
   const { node, run } = project(t);
   const original = readFileSync(node);

@@ -63,15 +63,13 @@ export function refusedTrial(how: string): Trial {
   return { assumptions: [{ name, usedBy, outcome: "differs", how }], exchanges: [] };
 }
 
-/**
- * Checks that the nodes make a block, accept a payment and refuse a tampered proof. Returns a description of the
- * failure, or null if all checks pass.
- */
-export async function flawOfProofs(site: Site): Promise<string | null> {
+export type Flaw = Extract<Tried, { outcome: "differs" }>;
+
+/** Checks that the nodes make a block, accept a payment and refuse a tampered proof. Returns the first failure. */
+export async function flawOfProofs(site: Site): Promise<Flaw | undefined> {
   const withNeeds = (one: Assumption): Assumption[] => [one, ...one.needs.flatMap(withNeeds)];
   const { assumptions } = await tryAll(site, () => undefined, withNeeds(changedProof));
-  const differing = assumptions.find((one) => one.outcome === "differs");
-  return differing ? `it breaks the assumption "${differing.name}": ${differing.how}` : null;
+  return assumptions.find((one) => one.outcome === "differs");
 }
 
 /**
