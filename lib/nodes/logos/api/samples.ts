@@ -207,7 +207,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   // Answers to this route may differ between healthy nodes, because only a node that has reward vouchers looks up the
   // requested block.
   {
-    ...own(probed(get("/leader/claim/vouchers", atTip), tipProbes), "vouchers"),
+    ...own(probed(get("/leader/claim/vouchers", atTip), tipProbes), "vouchers", "total_claimable"),
     isOwnDecision: true,
     hasOwnErrors: true,
   },

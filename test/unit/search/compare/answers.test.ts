@@ -39,6 +39,16 @@ test("the title of a differing list counts its items, and quotes no JSON", () =>
   assert.deepEqual(titleOf([block(1)], [block(2)]), ["GET /x gives other items"]);
 });
 
+test("two nodes may have different totals to claim, but must agree on the reward for one voucher", () => {
+  const route = LOGOS_SAMPLES.find(({ path }) => path === "/leader/claim/vouchers");
+  const claimable = (count: number, reward: number) =>
+    answer({ vouchers: Array(count).fill({}), reward_amount: reward, total_claimable: count * reward });
+  assert.deepEqual(mismatches(claimable(1, 722), claimable(10, 722), route), []);
+  assert.deepEqual(mismatches(claimable(1, 722), claimable(1, 700), route), [
+    "fails value GET /x reward_amount: 722 | 700",
+  ]);
+});
+
 test("the wallets of two builds may fund a payment with different notes, but must pay the same fee", () => {
   const route = LOGOS_SAMPLES.find(({ path }) => path === "/wallet/fund");
   const funded = (note: number, fee: number) => {
