@@ -63,7 +63,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
   comes: "always",
   needsChain: true,
   dependsOnPace: true,
-  traits: ["seesSymptoms"],
+  traits: ["seesSymptoms", "stopsAtViolation"],
 
   planning: {
     describe: (_options, plan, forecast) => [
@@ -142,7 +142,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
         violations: [
           reverter === undefined
             ? violation("final-blocks-conflict", text, lateIn(span))
-            : violation("final-block-reverted", text, { atMs: span.to }, reverter),
+            : violation("final-block-reverted", text, { node: reverter, atMs: span.to }),
         ],
         figures: { ...figures, firstConflict: divergence.height },
         limits: { conflicts: 0 },

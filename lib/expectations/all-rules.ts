@@ -3,8 +3,10 @@
 import { type Rule, type Rules, rule } from "../model/rule.ts";
 import type { Violation } from "../model/verdict.ts";
 import { AGREEMENT_RULES } from "./agreement.rules.ts";
+import { BENCH_RULES } from "./bench.rules.ts";
 import { CHAIN_RULES } from "./chain-rules.rules.ts";
 import { CLEAN_STOP_RULES } from "./clean-stop.rules.ts";
+import { CONSERVATION_RULES } from "./conservation.rules.ts";
 import { CONVERGENCE_RULES } from "./convergence.rules.ts";
 import { DATA_AVAILABILITY_RULES } from "./data-availability.rules.ts";
 import { FAIR_SHARE_RULES } from "./fair-share.rules.ts";
@@ -15,15 +17,20 @@ import { LEADERSHIP_RULES } from "./leadership.rules.ts";
 import { LEDGER_RULES } from "./ledger.rules.ts";
 import { LIVENESS_RULES } from "./liveness.rules.ts";
 import { LOG_ERRORS_RULES } from "./log-errors.rules.ts";
+import { LOGS_RULES } from "./logs.rules.ts";
+import { NO_CONTRADICTION_RULES } from "./no-contradiction.rules.ts";
 import { NO_UNEXPECTED_EXIT_RULES } from "./no-unexpected-exit.rules.ts";
 import { ODD_REQUESTS_RULES } from "./odd-requests.rules.ts";
 import { OPERATIONS_RULES } from "./operations.rules.ts";
 import { PROMPTNESS_RULES } from "./promptness.rules.ts";
 import { PROPAGATION_RULES } from "./propagation.rules.ts";
+import { RESOURCES_RULES } from "./resources.rules.ts";
 import { STEPS_RULES } from "./steps.rules.ts";
 import { TEST_PEER_RULES } from "./test-peer.rules.ts";
+import { THRESHOLDS_RULES } from "./thresholds.rules.ts";
 import type { Named } from "./titles.ts";
 import { TRANSACTION_INCLUSION_RULES } from "./transaction-inclusion.rules.ts";
+import { TRANSACTION_LIMIT_RULES } from "./transaction-limit.rules.ts";
 import { TRANSACTION_THROUGHPUT_RULES } from "./transaction-throughput.rules.ts";
 
 /** The rules that any check can report. */
@@ -38,8 +45,10 @@ export const SHARED_RULES = {
 const RULES = {
   ...SHARED_RULES,
   ...AGREEMENT_RULES,
+  ...BENCH_RULES,
   ...CHAIN_RULES,
   ...CLEAN_STOP_RULES,
+  ...CONSERVATION_RULES,
   ...CONVERGENCE_RULES,
   ...DATA_AVAILABILITY_RULES,
   ...FAIR_SHARE_RULES,
@@ -49,15 +58,20 @@ const RULES = {
   ...LEADERSHIP_RULES,
   ...LEDGER_RULES,
   ...LIVENESS_RULES,
+  ...LOGS_RULES,
   ...LOG_ERRORS_RULES,
+  ...NO_CONTRADICTION_RULES,
   ...NO_UNEXPECTED_EXIT_RULES,
   ...ODD_REQUESTS_RULES,
   ...OPERATIONS_RULES,
   ...PROMPTNESS_RULES,
   ...PROPAGATION_RULES,
+  ...RESOURCES_RULES,
   ...STEPS_RULES,
   ...TEST_PEER_RULES,
+  ...THRESHOLDS_RULES,
   ...TRANSACTION_INCLUSION_RULES,
+  ...TRANSACTION_LIMIT_RULES,
   ...TRANSACTION_THROUGHPUT_RULES,
 };
 

@@ -8,11 +8,14 @@ import type { Plan } from "../model/plan.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
+import { BENCH_RULES } from "./bench.rules.ts";
 import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./judging/bench-measure.ts";
 import { inWindow, listed, worstOutcome } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
 import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
 import { samplesFor } from "./judging/percentiles.ts";
+import { withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** Limits on the latency of the nodes' endpoints, both under load and idle. */
@@ -47,6 +50,7 @@ const metricsOf = (options: Options) =>
 export const bench: BuiltInExpectation<typeof schema> = {
   kind: "bench",
   rule: "endpoints of nodes answer in time",
+  rules: BENCH_RULES,
   options: schema,
   comes: "on-request",
   needsChain: true,
@@ -93,44 +97,49 @@ export const bench: BuiltInExpectation<typeof schema> = {
     },
   },
 
-  judge: inWindow(({ events, plan }, _window, options) => {
-    const measured = foldBench(events);
-    const of = (wanted: { endpoint: string; phase: Phase }) =>
-      measured.filter(({ endpoint, phase }) => endpoint === wanted.endpoint && phase === wanted.phase);
-    const checked = casesOf(options).flatMap((one) =>
-      nodesOf(options, plan).map((node): { outcome: Outcome; p95: number; text: string } => {
-        const own = of(one).find((each) => each.node === node);
-        const { samplesMs = [], failure } = own ?? {};
-        const what = `${one.endpoint} of ${node} ${one.phase === "load" ? "under load" : "when idle"}`;
-        const p95 = aggregate("p95", samplesMs) ?? 0;
-        const failed = failure ? `; a request failed: ${failure}` : "";
-        if (samplesMs.length < samplesFor(99)) {
-          const text = `${what} has ${samplesMs.length} samples, but needs ${samplesFor(99)}${failed}`;
-          return { outcome: "inconclusive", p95, text };
-        }
-        const bounded = (own && measureCase(own, "p95", options)) ?? exactly(p95);
-        const outcome = judgeLimit(bounded, "<=", options.p95Ms ?? Infinity);
-        const doubt = outcome === "inconclusive" ? `, ${blurText(bounded, formatDuration)}` : "";
-        return { outcome, p95, text: `${what} has a p95 of ${formatDuration(p95)}${doubt}${failed}` };
-      }),
-    );
-    const outcome = worstOutcome(checked);
-    const findings = checked
-      .filter((one) => one.outcome === outcome)
-      .sort((a, b) => b.p95 - a.p95)
-      .map(({ text }) => text);
-    const metrics = metricsOf(options).map((one) => {
-      const perNode = of(one).flatMap(({ samplesMs }) => aggregate(one.over, samplesMs) ?? []);
-      return [one.name, aggregate("max", perNode)];
-    });
-    return {
-      outcome,
-      summary: `at worst, ${findings[0]}${limitText(options)}`,
-      figures: Object.fromEntries(metrics),
-      limits: { p95Ms: options.p95Ms },
-      findings: listed(findings),
-    };
-  }),
+  judge: withViolations(
+    inWindow(({ events, plan, fails }, _window, options) => {
+      const measured = foldBench(events);
+      const of = (wanted: { endpoint: string; phase: Phase }) =>
+        measured.filter(({ endpoint, phase }) => endpoint === wanted.endpoint && phase === wanted.phase);
+      const checked = casesOf(options).flatMap((one) =>
+        nodesOf(options, plan).map((node): { outcome: Outcome; p95: number; text: string } => {
+          const own = of(one).find((each) => each.node === node);
+          const { samplesMs = [], failure } = own ?? {};
+          const what = `${one.endpoint} of ${node} ${one.phase === "load" ? "under load" : "when idle"}`;
+          const p95 = aggregate("p95", samplesMs) ?? 0;
+          const failed = failure ? `; a request failed: ${failure}` : "";
+          if (samplesMs.length < samplesFor(99)) {
+            const text = `${what} has ${samplesMs.length} samples, but needs ${samplesFor(99)}${failed}`;
+            return { outcome: "inconclusive", p95, text };
+          }
+          const bounded = (own && measureCase(own, "p95", options)) ?? exactly(p95);
+          const outcome = judgeLimit(bounded, "<=", options.p95Ms ?? Infinity);
+          const doubt = outcome === "inconclusive" ? `, ${blurText(bounded, formatDuration)}` : "";
+          const text = `${what} has a p95 of ${formatDuration(p95)}${doubt}${failed}`;
+          const fields = { endpoint: one.endpoint, phase: one.phase, ms: p95 };
+          const isKnownBug = outcome === "failed" && !fails(violation("endpoint-too-slow", text, { node }, fields));
+          return { outcome: isKnownBug ? "passed" : outcome, p95, text };
+        }),
+      );
+      const outcome = worstOutcome(checked);
+      const findings = checked
+        .filter((one) => one.outcome === outcome)
+        .sort((a, b) => b.p95 - a.p95)
+        .map(({ text }) => text);
+      const metrics = metricsOf(options).map((one) => {
+        const perNode = of(one).flatMap(({ samplesMs }) => aggregate(one.over, samplesMs) ?? []);
+        return [one.name, aggregate("max", perNode)];
+      });
+      return {
+        outcome,
+        summary: `at worst, ${findings[0]}${limitText(options)}`,
+        figures: Object.fromEntries(metrics),
+        limits: { p95Ms: options.p95Ms },
+        findings: listed(findings),
+      };
+    }),
+  ),
 
   results: {
     figures: (options) => metricsOf(options).map(({ name }) => name),

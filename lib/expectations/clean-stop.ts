@@ -36,6 +36,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
   // A bad exit status doesn't depend on timing. A slow stop records when it became overdue, so that a busy machine can
   // excuse it.
   dependsOnPace: false,
+  traits: ["judgesEachCase"],
 
   planning: {
     describe: ({ withinMs }) => [
@@ -69,7 +70,6 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
 
   results: {
     toJudge: "let the run stop its nodes",
-    hasKnownFaults: true,
     figures: () => ["stops", "slowestMs"],
     kindsOfViolation: kindsBy(),
   },

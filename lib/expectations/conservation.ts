@@ -2,12 +2,14 @@ import { sumBy } from "../core/statistics/sum.ts";
 import type { EventOf } from "../model/events/events.ts";
 import { foldTransactions } from "../model/evidence/folds/transactions.ts";
 import { counted, names } from "../model/evidence/text.ts";
-import type { Evidence } from "../model/expectation.ts";
 import { namedValues } from "../model/plan-wallets.ts";
-import type { Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
+import { CONSERVATION_RULES } from "./conservation.rules.ts";
 import { conclude, listed, undecided } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
 import { readBalances } from "./judging/read-balances.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { type RecordedLedger, recordedLedgers } from "./ledger/transfers.ts";
 
@@ -19,6 +21,7 @@ import { type RecordedLedger, recordedLedgers } from "./ledger/transfers.ts";
 export const conservation: BuiltInExpectation<typeof noOptions> = {
   kind: "conservation",
   rule: "no value appeared or disappeared",
+  rules: CONSERVATION_RULES,
   options: noOptions,
   comes: "on-request",
   needsChain: true,
@@ -45,14 +48,14 @@ export const conservation: BuiltInExpectation<typeof noOptions> = {
     collect: (ctx) => readBalances(ctx),
   },
 
-  judge,
+  judge: withViolations(judge),
 
   results: {
     figures: () => ["wallets", "nodes", "wrongBalances", "violations", "pending"],
   },
 };
 
-function judge({ events }: Evidence): Judgement {
+function judge({ events, fails }: Judging): Judgement {
   const funding = events.find((event) => event.type === "wallets.funded");
   const balances = events.filter((event) => event.type === "node.balances");
   if (!funding || balances.length === 0)
@@ -89,10 +92,17 @@ function judge({ events }: Evidence): Judgement {
   const last = ledgers.find((ledger) => ledger.total() !== start);
   const end = last?.total() ?? start;
   const facts = `${owners.length} wallets had ${start} tokens and have ${end}${last ? flowsText(last, start) : ""}; ${counted(wrong.length, "balance")} of ${asked} wrong, ${counted(violations.length, "invalid transfer")}, ${counted(full.length, "mempool")} not empty`;
-  const failed = violations.length + wrong.length + full.length > 0;
+  const failing = [
+    ...violations.map((problem) => violation("invalid-transfer", problem, {}, { problem })),
+    ...wrong,
+    ...full.map(({ node, pending }) => {
+      const text = `${node} still has ${counted(pending, "transaction")} in its mempool`;
+      return violation("mempool-not-empty", text, { node }, { pending });
+    }),
+  ].filter(fails);
   const doubt = unanswered > 0 ? `${counted(unanswered, "balance")} missing from the nodes' answers` : null;
   return {
-    ...conclude(failed, doubt, facts),
+    ...conclude(failing.length > 0, doubt, facts),
     figures: {
       wallets: owners.length,
       nodes: balances.length,
@@ -103,11 +113,7 @@ function judge({ events }: Evidence): Judgement {
       pending: sumBy(full, ({ pending }) => pending),
     },
     limits: { wrongBalances: 0, violations: 0, pending: 0 },
-    findings: listed([
-      ...violations,
-      ...wrong,
-      ...full.map(({ node, pending }) => `${node} still has ${counted(pending, "transaction")} in its mempool`),
-    ]),
+    findings: listed(failing.map(({ text }) => text)),
   };
 }
 
@@ -125,13 +131,12 @@ interface Reading {
 function wrongBalances(
   { read: { node, tip, balances }, ledger }: Reading,
   funded: EventOf<"wallets.funded">["wallets"],
-): readonly string[] {
+): readonly Violation[] {
   return funded.flatMap(({ wallet, pk }) => {
     const reported = balances[wallet] ?? null;
     const expected = ledger.balanceOf(pk);
     if (reported === null || BigInt(reported) === expected) return [];
-    return [
-      `${node} reports ${reported} tokens for ${wallet} at block ${tip}, but the transfers add up to ${expected}`,
-    ];
+    const text = `${node} reports ${reported} tokens for ${wallet} at block ${tip}, but the transfers add up to ${expected}`;
+    return violation("balance-mismatch", text, { node }, { wallet, excess: Number(BigInt(reported) - expected) });
   });
 }

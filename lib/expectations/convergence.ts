@@ -24,9 +24,10 @@ import { aftermathOf } from "../workloads/faults/aftermath.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
 import { CONVERGENCE_RULES } from "./convergence.rules.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
-import { lateIn, violated, violation } from "./judging/lateness.ts";
+import { lateIn, violation } from "./judging/lateness.ts";
 import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
+import { withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 const USUAL_MS = 10_000;
@@ -89,70 +90,79 @@ export const convergence: BuiltInExpectation<typeof schema> = {
     },
   },
 
-  judge: inWindow((evidence, window, { withinMs, falseAlarm }) => {
-    const all = foldConvergence(evidence.events, withinMs, window.closedSeq, keepsTies(evidence.plan));
-    const own = all.filter(({ isOvertaken }) => !isOvertaken);
-    const outcomeOf = (one: Convergence) => judgeLimit(untilPolled(took(one), evidence.plan), "<=", withinMs);
-    const late = own.filter(
-      (one) => outcomeOf(one) === "failed" && window.closedAt >= one.endedAt + one.tiedMs + withinMs,
-    );
-    const open = own.filter((one) => one.sharedAt === null && !late.includes(one));
-    const shared = own.filter(({ sharedAt }) => sharedAt !== null);
-    const slowest = Math.max(0, ...shared.map(took));
-    const slots = Math.max(1, window.toSlot - window.fromSlot + 1);
-    const lagMs = stalenessLimitMs(slots, window.slotMs, falseAlarm);
-    const { stale, longestLagMs } = foldStaleness(evidence, window, { limitMs: lagMs, graceMs: withinMs });
-    const inSlots = (ms: number) => slotsText(ms, window.slotMs);
-    const figures = {
-      faults: all.length,
-      overtaken: all.length - own.length,
-      converged: own.length - late.length - open.length,
-      late: late.length,
-      slowestMs: shared.length === 0 ? null : slowest,
-      stale: stale.length,
-      longestLagMs: Math.round(longestLagMs),
-    };
-    // Don't blame a fault for nodes that also fell behind without any fault.
-    const isStale = ({ node }: Apart) => stale.some((one) => one.node === node);
-    const unconverged = [...late, ...open].filter(({ apart }) => apart.length === 0 || !apart.every(isStale));
-    const findings = listed([...stale.map((one) => staleText(one, inSlots)), ...unconverged.map(convergenceText)]);
-    const violations = [
-      ...stale.map((one) => {
-        const span = { from: one.seenAt, to: one.reachedAt ?? window.closedAt };
-        return violation("node-fell-behind", staleText(one, inSlots), lateIn(span, one.lagMs - lagMs), one.node);
-      }),
-      ...late.map((one) => {
+  judge: withViolations(
+    inWindow((evidence, window, { withinMs, falseAlarm }) => {
+      const all = foldConvergence(evidence.events, withinMs, window.closedSeq, keepsTies(evidence.plan));
+      const own = all.filter(({ isOvertaken }) => !isOvertaken);
+      const outcomeOf = (one: Convergence) => judgeLimit(untilPolled(took(one), evidence.plan), "<=", withinMs);
+      const late = own.filter(
+        (one) => outcomeOf(one) === "failed" && window.closedAt >= one.endedAt + one.tiedMs + withinMs,
+      );
+      const open = own.filter((one) => one.sharedAt === null && !late.includes(one));
+      const shared = own.filter(({ sharedAt }) => sharedAt !== null);
+      const slowest = Math.max(0, ...shared.map(took));
+      const slots = Math.max(1, window.toSlot - window.fromSlot + 1);
+      const lagMs = stalenessLimitMs(slots, window.slotMs, falseAlarm);
+      const { stale, longestLagMs } = foldStaleness(evidence, window, { limitMs: lagMs, graceMs: withinMs });
+      const inSlots = (ms: number) => slotsText(ms, window.slotMs);
+      const figures = {
+        faults: all.length,
+        overtaken: all.length - own.length,
+        converged: own.length - late.length - open.length,
+        late: late.length,
+        slowestMs: shared.length === 0 ? null : slowest,
+        stale: stale.length,
+        longestLagMs: Math.round(longestLagMs),
+      };
+      // Don't blame a fault for nodes that also fell behind without any fault.
+      const isStale = ({ node }: Apart) => stale.some((one) => one.node === node);
+      const unconverged = [...late, ...open].filter(({ apart }) => apart.length === 0 || !apart.every(isStale));
+      const findings = listed([...stale.map((one) => staleText(one, inSlots)), ...unconverged.map(convergenceText)]);
+      const strays = stale.filter((one) => {
+        const span = lateIn({ from: one.seenAt, to: one.reachedAt ?? window.closedAt }, one.lagMs - lagMs);
+        // This is only the node's worst lag. It has no fields, because a known bug must match the node's other lags too.
+        return evidence.fails(violation("node-fell-behind", staleText(one, inSlots), { node: one.node, ...span }));
+      });
+      const failing = late.filter((one) => {
         const span = { from: one.endedAt, to: one.sharedAt ?? window.closedAt };
-        const lateByMs = span.to - span.from - one.tiedMs - withinMs;
-        return violation("not-converged", convergenceText(one), lateIn(span, lateByMs));
-      }),
-    ];
-    const result = resultWith({ figures, limits: { withinMs, lagMs }, findings, ...violated(evidence, violations) });
-    const behind = `${inSlots(longestLagMs)} behind the others, at most ${inSlots(lagMs)} allowed`;
-    const limit = `at most ${formatDuration(withinMs)} allowed`;
-    const faults = counted(own.length, "fault");
-    if (stale.length > 0) {
-      return result("failed", `${names(stale.map(({ node }) => node))} fell behind without a fault: up to ${behind}`);
-    }
-    if (late.length > 0) {
-      const who = late.flatMap(({ fault, apart }) => (apart.length > 0 ? apart.map(({ node }) => node) : fault.target));
-      const summary = `after ${late.length} of ${faults}, nodes did not converge in time: ${names(who)}; ${limit}`;
-      return result("failed", summary);
-    }
-    if (all.length === 0 && !makesFaults(evidence.plan)) {
-      if (evidence.plan.topology.nodes.length === 1)
-        return notJudged("one node has no other to converge with", figures);
-      return result("passed", `no node was more than ${behind}`);
-    }
-    if (own.length === 0) return result("inconclusive", "no fault took effect and ended");
-    if (open.length > 0) {
-      const summary = `the window closed before ${counted(open.length, "fault")} had been over for ${formatDuration(withinMs)}`;
-      return result("inconclusive", summary);
-    }
-    const facts = `all nodes shared a chain again after each of ${faults}, the slowest after ${duration(slowest)}`;
-    if (slowest <= withinMs) return result("passed", `${facts}; ${limit}`);
-    return result("inconclusive", `${facts}, ${blurText(untilPolled(slowest, evidence.plan), duration)}`, limit);
-  }),
+        const ms = span.to - span.from - one.tiedMs;
+        const fields = { fault: one.fault.kind, target: one.fault.target, ms, untilEnd: one.sharedAt === null };
+        return evidence.fails(violation("not-converged", convergenceText(one), lateIn(span, ms - withinMs), fields));
+      });
+      const result = resultWith({ figures, limits: { withinMs, lagMs }, findings });
+      const behind = `${inSlots(longestLagMs)} behind the others, at most ${inSlots(lagMs)} allowed`;
+      const limit = `at most ${formatDuration(withinMs)} allowed`;
+      const faults = counted(own.length, "fault");
+      if (strays.length > 0) {
+        return result(
+          "failed",
+          `${names(strays.map(({ node }) => node))} fell behind without a fault: up to ${behind}`,
+        );
+      }
+      if (failing.length > 0) {
+        const who = failing.flatMap(({ fault, apart }) =>
+          apart.length > 0 ? apart.map(({ node }) => node) : fault.target,
+        );
+        const summary = `after ${failing.length} of ${faults}, nodes did not converge in time: ${names(who)}; ${limit}`;
+        return result("failed", summary);
+      }
+      if (all.length === 0 && !makesFaults(evidence.plan)) {
+        if (evidence.plan.topology.nodes.length === 1)
+          return notJudged("one node has no other to converge with", figures);
+        return result("passed", `no node was more than ${behind}`);
+      }
+      if (own.length === 0) return result("inconclusive", "no fault took effect and ended");
+      if (open.length > 0) {
+        const summary = `the window closed before ${counted(open.length, "fault")} had been over for ${formatDuration(withinMs)}`;
+        return result("inconclusive", summary);
+      }
+      const facts = `all nodes shared a chain again after each of ${faults}, the slowest after ${duration(slowest)}`;
+      // A late recovery that gets this far is a known bug.
+      const unexcused = Math.max(0, ...shared.filter((one) => !late.includes(one)).map(took));
+      if (unexcused <= withinMs) return result("passed", `${facts}; ${limit}`);
+      return result("inconclusive", `${facts}, ${blurText(untilPolled(unexcused, evidence.plan), duration)}`, limit);
+    }),
+  ),
 
   results: {
     toJudge: "use at least two nodes, and a fault if you set within",

@@ -37,8 +37,9 @@ import {
 } from "./judging/blob-fate.ts";
 import { outsideOutages } from "./judging/fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText } from "./judging/judgements.ts";
-import { lateIn, tooMany, violated } from "./judging/lateness.ts";
+import { lateIn, tooMany } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { readBack, sampleBlobs } from "./read-back.ts";
@@ -78,7 +79,7 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
     collect: readBack,
   },
 
-  judge: inWindow(judge),
+  judge: withViolations(inWindow(judge)),
 
   results: {
     figures: () => [
@@ -111,7 +112,7 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
+function judge(evidence: Judging, window: Window, limits: Options): Judgement {
   const { channels, blobs: all } = foldBlobs(evidence.events, window.closedSeq);
   const planned = outsideOutages(evidence, all, ({ dispersed, block }) => dispersed !== null || block !== null);
   const blobs = planned.judged;
@@ -156,25 +157,35 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     inscribedPercent < limits.minInscribedPercent && {
       kind: "inscriptions-not-included" as const,
       text: opening,
+      fields: { percent: inscribedPercent },
       cases: [untilEnd(window.openedAt)],
       allowed: 0,
     },
     includedPercent < limits.minIncludedPercent && {
       kind: "blobs-not-included" as const,
       text: inclusion,
+      fields: { percent: includedPercent },
       cases: sent.filter(({ block }) => block === null).map(({ intended }) => untilEnd(intended)),
       allowed: spare(limits.minIncludedPercent, sent),
     },
     readPercent < limits.minReadPercent && {
       kind: "blobs-not-read" as const,
       text: reading,
+      fields: { percent: readPercent },
       cases: ofReads(asked.filter((blob) => !isReadBack(blob))),
       allowed: spare(limits.minReadPercent, asked),
     },
-    unsampled > 0 && { kind: "blobs-not-returned" as const, text: missingSamples, cases: samples.cases, allowed: 0 },
+    unsampled > 0 && {
+      kind: "blobs-not-returned" as const,
+      text: missingSamples,
+      fields: { blobs: unsampled },
+      cases: samples.cases,
+      allowed: 0,
+    },
     spoiled && {
       kind: "bad-shares" as const,
       text: blame,
+      fields: { percent: badSharesPercent, holders: names(bad) },
       cases: ofReads(checked.flatMap((blob) => holdersOfBadShares([blob], excused).map(() => blob))),
       allowed: (limits.maxBadSharesPercent / 100) * shares,
     },
@@ -182,8 +193,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const wipes = foldWipes(evidence.events);
   const doubt = whyInconclusive(channels.length, sent.length, included.length - asked.length, unhealthy.length);
   return {
-    ...conclude(broken.length > 0, doubt, [facts, ...planned.facts].join("; ")),
-    ...violated(evidence, broken),
+    ...conclude(broken.filter(evidence.fails).length > 0, doubt, [facts, ...planned.facts].join("; ")),
     figures: {
       channels: channels.length,
       inscribed: inscribed.length,

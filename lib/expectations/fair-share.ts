@@ -26,7 +26,8 @@ import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
 import { FAIR_SHARE_RULES } from "./fair-share.rules.ts";
 import { conclude, inWindow, listed, undecided } from "./judging/judgements.ts";
-import { lateIn, violated, violation } from "./judging/lateness.ts";
+import { lateIn, violation } from "./judging/lateness.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /** Options for checking that each leader's share of the blocks matches its stake. */
@@ -83,7 +84,7 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
     countsSlots: true,
   },
 
-  judge: inWindow(judge),
+  judge: withViolations(inWindow(judge)),
 
   results: {
     figures: () => ["blocks", "fewest", "most"],
@@ -91,7 +92,7 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Judgement {
+function judge(evidence: Judging, window: Window, { falseAlarm }: Options): Judgement {
   const { canonical } = foldChain(evidence.events, window.closedSeq);
   const blocks = canonical.filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot);
   const made = foldLeaders(evidence.events);
@@ -108,12 +109,19 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
     const own = blocks.filter(({ block }) => made.get(block)?.leaders.includes(name));
     return { name, blocks: own.length, ...must(ranges[i], `the limits of ${name}`) };
   });
+  const unnamed = undecided(
+    `${anonymous} of ${counted(blocks.length, "block")} don't name their leader (${NO_LEADER})`,
+  );
+  if (anonymous === blocks.length) return unnamed;
+  const whole = lateIn({ from: window.openedAt, to: window.closedAt });
   // Add the blocks with an unknown leader when testing a node's minimum, because that node may have made them.
-  const unfair = led.filter((one) => one.blocks + anonymous < one.minimum || one.blocks > one.maximum);
+  const outside = led.filter((one) => one.blocks + anonymous < one.minimum || one.blocks > one.maximum);
+  const unfair = outside.filter((one) => {
+    const fields = { blocks: one.blocks, tooMany: one.blocks > one.maximum };
+    return evidence.fails(violation("unfair-share", ledText(one), { node: one.name, ...whole }, fields));
+  });
   const isOpen = ({ blocks: own, minimum, maximum }: Led) => own < minimum || own + anonymous > maximum;
-  if (anonymous === blocks.length || (unfair.length === 0 && led.some(isOpen))) {
-    return undecided(`${anonymous} of ${counted(blocks.length, "block")} don't name their leader (${NO_LEADER})`);
-  }
+  if (unfair.length === 0 && led.some((one) => isOpen(one) && !outside.includes(one))) return unnamed;
   const undecidable = led.filter(({ minimum }) => minimum === 0);
   const figures = {
     blocks: blocks.length,
@@ -128,10 +136,7 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   const all = `${counted(blocks.length, "block")} by ${counted(led.length, "leader")}`;
   if (unfair.length > 0) {
     const summary = `${unfair.map(ledText).join("; ")}; ${all}`;
-    const whole = lateIn({ from: window.openedAt, to: window.closedAt });
-    const violations = unfair.map((one) => violation("unfair-share", ledText(one), whole, one.name));
-    const findings = listed(unfair.map(ledText));
-    return { outcome: "failed", summary, figures, limits, findings, ...violated(evidence, violations) };
+    return { outcome: "failed", summary, figures, limits, findings: listed(unfair.map(ledText)) };
   }
   if (undecidable.length > 0) {
     const who = names(undecidable.map(({ name }) => name));

@@ -100,6 +100,7 @@ export const growth: BuiltInExpectation<typeof schema> = {
   comes: "on-request",
   needsChain: true,
   dependsOnPace: false,
+  traits: ["judgesEachCase"],
 
   planning: {
     describe: ({ minBlocks, maxMemoryKiBPerBlock = USUAL_LIMITS.maxMemoryKiBPerBlock }) => [
@@ -175,7 +176,6 @@ export const growth: BuiltInExpectation<typeof schema> = {
   },
 
   results: {
-    hasKnownFaults: true,
     figures: () => ["blocks", ...MEASURES.map(({ figure }) => figure)],
     kindsOfViolation: kindsBy(),
   },

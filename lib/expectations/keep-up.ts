@@ -11,24 +11,28 @@
 
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
+import { largest } from "../core/statistics/extremes.ts";
 import type { RunEvent } from "../model/events/events.ts";
-import { foldLags, type Lag, type Lags, lagMs } from "../model/evidence/folds/lags.ts";
+import { foldLags, type Lag, type Lags, lagMs, longestOfEachNode } from "../model/evidence/folds/lags.ts";
 import { excused, foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
 import { foldStakeAlive } from "../model/evidence/folds/reach.ts";
 import { slotAt, slotsOf, type Window } from "../model/evidence/folds/window.ts";
 import { GRACES } from "../model/evidence/graces.ts";
 import { Excuses, unexplainedMs, wasClockSet } from "../model/evidence/judgement/excuses.ts";
 import { LATE_SLOTS } from "../model/evidence/judgement/natural-conflict.ts";
+import { between } from "../model/evidence/measured.ts";
 import { atTime, counted, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { blendDelaySlots } from "../model/node/chain-definition.ts";
 import { stakeOf } from "../model/stake.ts";
-import type { Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { notNegative, positive } from "../plan/bounds.ts";
 import { slownessMs } from "../workloads/faults/slowness.ts";
 import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
+import { knownFaultsFor } from "./judging/known-faults.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import { blurText, judgeLimit } from "./judging/limits.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import { KEEP_UP_RULES } from "./keep-up.rules.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
@@ -102,19 +106,20 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   observing: {
     suspects: suspectsIn((evidence, window, options) => {
       const found = foldLags(evidence, window, options);
-      if (
-        judgeLimit(found.longest, "<=", options.withinMs) === "failed" ||
-        hasStalled(evidence, window, found, options)
-      )
-        return null;
+      const isBroken =
+        judgeLimit(found.longest, "<=", options.withinMs) === "failed" || hasStalled(evidence, window, found, options);
+      // If a known bug may excuse the failure, the other nodes still need watching.
+      if (isBroken && knownFaultsFor(evidence, "keep-up").length === 0) return null;
       const isStill = chanceOfNoBlock(evidence, window, found.grewAt) <= SUSPECT_GAP;
       const nodes = isStill ? [...found.running.keys()] : found.behind;
       return nodes.length === 0 ? null : { nodes, forMs: options.afterFaultMs + 2 * options.withinMs };
     }),
   },
 
-  judge: inWindow((evidence, window, options) =>
-    evidence.plan.customNodeKind ? judgeServices(evidence) : judgeChains(evidence, window, options),
+  judge: withViolations(
+    inWindow((evidence, window, options) =>
+      evidence.plan.customNodeKind ? judgeServices(evidence) : judgeChains(evidence, window, options),
+    ),
   ),
 
   results: {
@@ -122,21 +127,24 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
     figures: () => ["nodes", "behind", "longestLagMs"],
     measure: (evidence, window, options) => ({ longestLagMs: foldLags(evidence, window, options).longest }),
     topics: ["stalls"],
-    kindsOfViolation: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? NODE_BEHIND : "standstill"]),
+    kindsOfViolation({ figures: { behind }, violations }) {
+      if (behind === undefined) return [];
+      return [behind && violations?.[0]?.kind !== "chain-stalled" ? NODE_BEHIND : "standstill"];
+    },
   },
 };
 
-function judgeChains(evidence: Evidence, window: Window, options: Options): Judgement {
+function judgeChains(evidence: Judging, window: Window, options: Options): Judgement {
   const { events } = evidence;
   const { blocks, withinMs } = options;
   const found = foldLags(evidence, window, options);
-  const { longest } = found;
-  const outcome = judgeLimit(longest, "<=", withinMs);
-  const late = outcome === "failed" ? found.lags.filter((lag) => lagMs(lag) > withinMs) : [];
+  const isBroken = judgeLimit(found.longest, "<=", withinMs) === "failed";
+  const tooLong = isBroken ? found.lags.filter((lag) => lagMs(lag) > withinMs) : [];
+  const late = longestOfEachNode(tooLong.filter((lag) => evidence.fails(lagViolation(lag))));
   const figures = {
     nodes: found.compared.size,
-    behind: late.length,
-    longestLagMs: Math.round(longest.value),
+    behind: longestOfEachNode(tooLong).length,
+    longestLagMs: Math.round(found.longest.value),
   };
   const result = resultWith({ figures, limits: { blocks, withinMs }, findings: listed(late.map(lagText)) });
   const far = `more than ${counted(blocks, "block")} behind`;
@@ -151,8 +159,10 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   if (hasStalled(evidence, window, found, options)) {
     const still = `${some([...found.running.keys()])} stalled: no chain grew in the last ${seconds(window.closedAt - found.grewAt)}`;
     const findings = listed([...found.running].map(([node, height]) => `${node} stayed at height ${height}`));
-    const violations = [violation("chain-stalled", still, lateIn({ from: found.grewAt, to: window.closedAt }))];
-    return new Excuses(events).weigh({ ...result("failed", `${still}; ${OFF}`), findings, violations }, true);
+    const fields = { ms: window.closedAt - found.grewAt, height: largest([...found.running.values()]) };
+    const stall = violation("chain-stalled", still, lateIn({ from: found.grewAt, to: window.closedAt }), fields);
+    const failed = { ...result("failed", `${still}; ${OFF}`), findings };
+    if (evidence.fails(stall)) return new Excuses(events).weigh(failed, true, [stall]);
   }
   // A late recovery makes the run inconclusive, unless a node has forked. A forked node may have too little stake to
   // make a block in time.
@@ -162,6 +172,8 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   const forked = found.forked.length === 0 ? "" : `; ${some(found.forked)} finalised another branch`;
   if (figures.nodes === 0)
     return notJudged(`no two nodes could be compared, and the chain didn't stall${forked}`, figures);
+  const longest = isBroken ? longestWithin(found, withinMs) : found.longest;
+  const outcome = judgeLimit(longest, "<=", withinMs);
   if (outcome === "inconclusive")
     return result(outcome, `the longest lag was ${seconds(longest.value)}, ${blurText(longest, seconds)}`, allowed);
   const lag =
@@ -171,13 +183,24 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   return result("passed", `${counted(figures.nodes, "node")} kept up: ${lag}${forked}`);
 }
 
+/** Measures the longest of the lags that kept the limit. It is as uncertain as the longest of all. */
+function longestWithin({ lags, longest }: Lags, withinMs: number) {
+  const ms = largest(
+    lags.map(lagMs).filter((one) => one <= withinMs),
+    0,
+  );
+  return between(ms, ms, ms + longest.most - longest.value, "polled");
+}
+
 /** Nodes without a chain have no height, so this checks only whether all were ready in the `heal` stage. */
-function judgeServices({ events }: Evidence): Judgement {
+function judgeServices({ events, fails }: Judging): Judgement {
   const result = resultWith({ figures: {}, limits: {}, findings: [] });
   const heal = healOf(events);
   if (heal === undefined) return notJudged("the run has no stage heal, so no node had to be ready at the end");
-  if (heal !== "late") return result("passed", "every running node was ready after the drive");
-  return excused(result("failed", `not every node was ready after the drive; ${OFF}`), foldMachineTrouble(events));
+  const text = "not every node was ready after the drive";
+  if (heal !== "late" || !fails(violation("not-ready", text)))
+    return result("passed", "every running node was ready after the drive");
+  return excused(result("failed", `${text}; ${OFF}`), foldMachineTrouble(events));
 }
 
 function healOf(events: readonly RunEvent[]) {
@@ -200,6 +223,12 @@ function chanceOfNoBlock({ events, plan, occupancy }: Evidence, window: Window, 
   const total = stakeOf(nodes);
   // Give each slot a minimum chance of looking empty: even with f = 1, its block can be late.
   return slots.reduce((chance, slot) => chance * Math.max(LATE_SLOTS, 1 - occupancy(alive.stakes(slot), total)), 1);
+}
+
+function lagViolation(lag: Lag): Violation {
+  const { node, from, fromHeight, height, isOpen } = lag;
+  const fields = { ms: lagMs(lag), height, stuck: height === fromHeight, untilEnd: isOpen };
+  return violation("node-behind", lagText(lag), { node, atMs: from }, fields);
 }
 
 function lagText(lag: Lag): string {

@@ -13,6 +13,7 @@ export function standingCheck<Schema extends OptionsSchema>(
   own: Own<Schema> & { options: Schema },
 ): ExpectationKind<Schema>;
 export function standingCheck(own: Own<OptionsSchema>): ExpectationKind {
-  const results = { hasKnownFaults: true, kindsOfViolation: kindsBy(), ...own.results } as const;
-  return { options: noOptions, comes: "always", needsChain: true, ...own, results };
+  const results = { kindsOfViolation: kindsBy(), ...own.results };
+  const traits = ["judgesEachCase", ...(own.traits ?? [])] as const;
+  return { options: noOptions, comes: "always", needsChain: true, ...own, traits, results };
 }

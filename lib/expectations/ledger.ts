@@ -30,7 +30,7 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
   comes: "with-wallets",
   needsChain: true,
   dependsOnPace: false,
-  traits: ["judgesFees"],
+  traits: ["judgesEachCase", "judgesFees"],
 
   observing: {
     // The wrapper functions let the model load lazily. A direct reference would load it on every `plan`.
@@ -43,7 +43,6 @@ export const ledger: BuiltInExpectation<typeof noOptions> = {
 
   results: {
     toJudge: "leave a node running at the end",
-    hasKnownFaults: true,
     figures: () => METRICS,
     kindsOfViolation: kindsBy("problem"),
   },

@@ -21,8 +21,9 @@ import type { Judgement, Violation } from "../model/verdict.ts";
 import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
 import { inWindow, listed, percentText, suspectsIn, undecided } from "./judging/judgements.ts";
-import { lateIn, violated, violation } from "./judging/lateness.ts";
+import { lateIn, violation } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
+import { withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { LIVENESS_RULES } from "./liveness.rules.ts";
 
@@ -96,39 +97,44 @@ export const liveness: BuiltInExpectation<typeof schema> = {
     }),
   },
 
-  judge: inWindow((evidence, window, promise) => {
-    const { nodes } = evidence.plan.topology;
-    const alive = foldStakeAlive(evidence, window);
-    const chain = foldChain(evidence.events, window.closedSeq);
-    const { canonical } = chain;
-    const lowest = canonical[0];
-    if (lowest && lowest.height > window.fromHeight + 1) {
-      return undecided(
-        `blocks of the chain from height ${window.fromHeight + 1} to ${lowest.height - 1} were not seen`,
-      );
-    }
-    const total = stakeOf(nodes);
-    const occupancy = (slot: number) => evidence.occupancy(alive.stakes(slot), total);
-    const judgement = judgeLiveness({ window, blocks: canonical, occupancy }, promise);
-    const down = nodes
-      .map(({ name }) => ({ name, slots: alive.slotsWithout(name) }))
-      .filter(({ slots }) => slots > 0)
-      .sort((a, b) => b.slots - a.slots)
-      .map(
-        ({ name, slots }) =>
-          `${name} was down, unresponsive or cut off in ${slots} of ${judgement.figures.slots} slots`,
-      );
-    // Mention the slots in which no node with stake was up. No blocks are expected then, so a pass says nothing about
-    // them.
-    const empty = slotsOf(window).filter((slot) => alive.stakes(slot).length === 0).length;
-    const without = empty === 0 ? "" : `; in ${counted(empty, "slot")} no node could make a block`;
-    const findings = listed([...judgement.findings, ...down]);
-    const shortfall = shortfallOf(evidence, chain, alive, window);
-    const summary = judgement.summary + without + (shortfall?.text ? `; ${shortfall.text}` : "");
-    const violations = judgement.outcome === "failed" ? violationsOf(judgement, canonical, window) : [];
-    const figures = { ...judgement.figures, ...shortfall?.figures };
-    return { ...judgement, summary, figures, findings, ...violated(evidence, violations) };
-  }),
+  judge: withViolations(
+    inWindow((evidence, window, promise) => {
+      const { nodes } = evidence.plan.topology;
+      const alive = foldStakeAlive(evidence, window);
+      const chain = foldChain(evidence.events, window.closedSeq);
+      const { canonical } = chain;
+      const lowest = canonical[0];
+      if (lowest && lowest.height > window.fromHeight + 1) {
+        return undecided(
+          `blocks of the chain from height ${window.fromHeight + 1} to ${lowest.height - 1} were not seen`,
+        );
+      }
+      const total = stakeOf(nodes);
+      const occupancy = (slot: number) => evidence.occupancy(alive.stakes(slot), total);
+      const growth = { window, blocks: canonical, occupancy };
+      const strict = judgeLiveness(growth, promise);
+      const violations = strict.outcome === "failed" ? violationsOf(strict, canonical, window) : [];
+      const isKnownBug = violations.length > 0 && violations.filter(evidence.fails).length === 0;
+      const judgement = isKnownBug ? judgeLiveness(growth, promise, isKnownBug) : strict;
+      const down = nodes
+        .map(({ name }) => ({ name, slots: alive.slotsWithout(name) }))
+        .filter(({ slots }) => slots > 0)
+        .sort((a, b) => b.slots - a.slots)
+        .map(
+          ({ name, slots }) =>
+            `${name} was down, unresponsive or cut off in ${slots} of ${judgement.figures.slots} slots`,
+        );
+      // Mention the slots in which no node with stake was up. No blocks are expected then, so a pass says nothing about
+      // them.
+      const empty = slotsOf(window).filter((slot) => alive.stakes(slot).length === 0).length;
+      const without = empty === 0 ? "" : `; in ${counted(empty, "slot")} no node could make a block`;
+      const findings = listed([...judgement.findings, ...down]);
+      const shortfall = shortfallOf(evidence, chain, alive, window);
+      const summary = judgement.summary + without + (shortfall?.text ? `; ${shortfall.text}` : "");
+      const figures = { ...judgement.figures, ...shortfall?.figures };
+      return { ...judgement, summary, figures, findings };
+    }),
+  ),
 
   results: {
     figures: () => [
@@ -154,6 +160,7 @@ function violationsOf({ figures, limits }: Judgement, chain: readonly ChainBlock
     "too-few-blocks",
     `${counted(blocks, "block")}, at least ${needed} needed`,
     lateIn(whole, missingMs),
+    { blocks, missing: needed - blocks },
   );
   const gaps = gapsOf(window, chain).filter(({ slots, unseen }) => unseen === 0 && slots > allowed);
   return [
@@ -161,7 +168,7 @@ function violationsOf({ figures, limits }: Judgement, chain: readonly ChainBlock
     ...gaps.map(({ fromSlot, slots }) => {
       const span = { from: slotStart(window, fromSlot), to: slotStart(window, fromSlot + slots) };
       const text = `no block in ${counted(slots, "slot")} from slot ${fromSlot} on`;
-      return violation("gap-too-long", text, lateIn(span, (slots - allowed) * window.slotMs));
+      return violation("gap-too-long", text, lateIn(span, (slots - allowed) * window.slotMs), { slots, fromSlot });
     }),
   ];
 }

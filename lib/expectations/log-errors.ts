@@ -51,7 +51,7 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
   comes: "always",
   needsChain: true,
   dependsOnPace: false,
-  traits: ["readsPanics"],
+  traits: ["judgesEachCase", "readsPanics"],
 
   planning: {
     describe: ({ failOnUnusual, failOn = [] }) => [
@@ -120,7 +120,6 @@ export const logErrors: BuiltInExpectation<typeof schema> = {
 
   results: {
     toJudge: "run nodes whose logs the backend can read",
-    hasKnownFaults: true,
     figures: () => ["lines", "errors", "groups", "unusualGroups", "panics"],
     kindsOfViolation: ({ violations = [] }) => [
       ...new Set(

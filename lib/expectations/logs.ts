@@ -2,14 +2,16 @@ import * as v from "valibot";
 import { sumBy } from "../core/statistics/sum.ts";
 import type { EventOf } from "../model/events/events.ts";
 import { counted, names } from "../model/evidence/text.ts";
-import type { Evidence } from "../model/expectation.ts";
 import { isCutNote } from "../model/logs/log-limit.ts";
 import { plainLine } from "../model/logs/log-text.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { serviceNames } from "../model/service.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { listed, resultWith, undecided } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { LOGS_RULES } from "./logs.rules.ts";
 
 const logRule = v.strictObject({
   /** Source and flags of a regular expression. */
@@ -33,6 +35,7 @@ const LINE_LENGTH = 300;
 export const logs: BuiltInExpectation<typeof schema> = {
   kind: "logs",
   rule: "logs contain what they must, and nothing forbidden",
+  rules: LOGS_RULES,
   options: schema,
   comes: "on-request",
   needsChain: false,
@@ -70,7 +73,7 @@ export const logs: BuiltInExpectation<typeof schema> = {
     readLogs: search,
   },
 
-  judge,
+  judge: withViolations(judge),
 
   results: {
     figures: () => ["rules", "lines", "matches"],
@@ -112,12 +115,18 @@ function search({ cluster, events, plan }: RunContext, { rules }: Options): void
   }
 }
 
-function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
+function judge({ plan, events, fails }: Judging, { rules }: Options): Judgement {
   const found = events.filter((event) => event.type === "log.searched");
   const searched = rules.map((rule, index) => {
     const own = new Map(found.filter((one) => one.rule === index).map((one) => [one.node, one]));
     const nodes = rule.nodes ?? plan.topology.nodes.map(({ name }) => name);
-    return { rule, nodes, own, broken: nodes.filter((node) => breaks(rule, own.get(node))) };
+    const isBrokenBy = (node: string) => {
+      const fields = { pattern: rule.pattern, matches: own.get(node)?.matches ?? 0 };
+      return (
+        breaks(rule, own.get(node)) && fails(violation("log-rule-broken", brokenText(rule, [node]), { node }, fields))
+      );
+    };
+    return { rule, nodes, own, broken: nodes.filter(isBrokenBy) };
   });
   if (found.length === 0) return undecided("no log was searched: the run ended first, or the backend provides no logs");
   const broken = searched.filter((one) => one.broken.length > 0);
@@ -129,10 +138,7 @@ function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
   const figures = { rules: rules.length, lines: sumBy(found, (one) => one.lines), matches };
   const result = resultWith({ figures, limits, findings: [] });
   if (broken.length > 0) {
-    const facts = broken.map(
-      ({ rule, broken: nodes }) =>
-        `the log of ${names(nodes)} ${rule.must ? "never matches" : "matches"} ${patternText(rule)}`,
-    );
+    const facts = broken.map(({ rule, broken: nodes }) => brokenText(rule, nodes));
     const findings = broken.flatMap(({ rule, own, broken: nodes }) =>
       nodes.flatMap((node) => linesOf(rule, node, own.get(node))),
     );
@@ -150,6 +156,10 @@ function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
 function breaks(rule: LogRule, found: EventOf<"log.searched"> | undefined): boolean {
   if (!found || found.lines === 0) return false;
   return rule.must ? found.matches === 0 && !found.cut : found.matches > 0;
+}
+
+function brokenText(rule: LogRule, nodes: readonly string[]): string {
+  return `the log of ${names(nodes)} ${rule.must ? "never matches" : "matches"} ${patternText(rule)}`;
 }
 
 function linesOf(rule: LogRule, node: string, found: EventOf<"log.searched"> | undefined): readonly string[] {

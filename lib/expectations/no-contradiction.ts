@@ -12,10 +12,14 @@ import type { EventOf, RunEvent } from "../model/events/events.ts";
 import type { SeenEvent } from "../model/evidence/folds/chain.ts";
 import { foldLeaders } from "../model/evidence/folds/leaders.ts";
 import { atTime, counted, names } from "../model/evidence/text.ts";
+import type { Violation } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { listed, undecided } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
+import { withViolations } from "./judging/violations.ts";
 import { foldWipes, type Wipe } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { NO_CONTRADICTION_RULES } from "./no-contradiction.rules.ts";
 
 /**
  * Expects that no node contradicts itself: it must not sign two blocks for one slot, or report a height that its own
@@ -24,6 +28,7 @@ import type { BuiltInExpectation } from "./kind.ts";
 export const noContradiction: BuiltInExpectation<typeof noOptions> = {
   kind: "no-contradiction",
   rule: "no leader signs two blocks for one slot, and no node contradicts its own blocks",
+  rules: NO_CONTRADICTION_RULES,
   options: noOptions,
   comes: "always",
   needsChain: true,
@@ -33,7 +38,7 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
     alarm: () => (event) => event.type === "node.contradiction",
   },
 
-  judge({ events }) {
+  judge: withViolations(({ events, fails }) => {
     const signed = signedBlocks(events);
     const equivocations = equivocationsAmong(signed, events);
     const statements = events.filter((event) => event.type === "node.contradiction");
@@ -45,12 +50,14 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
       looks: reports,
     };
     const limits = { equivocations: 0, contradictions: 0 };
-    if (equivocations.length + statements.length > 0) {
+    const twice = equivocations.filter((one) => fails(equivocationViolation(one)));
+    const untrue = statements.filter((one) => fails(statementViolation(one)));
+    if (twice.length + untrue.length > 0) {
       const facts = [
-        ...offenders(equivocations, ({ leader }) => leader, "signed two blocks for one slot", "slot"),
-        ...offenders(statements, ({ node }) => node, "made false statements about the chain", "time"),
+        ...offenders(twice, ({ leader }) => leader, "signed two blocks for one slot", "slot"),
+        ...offenders(untrue, ({ node }) => node, "made false statements about the chain", "time"),
       ];
-      const findings = listed([...equivocations.map(equivocationText), ...statements.map(statementText)]);
+      const findings = listed([...twice.map(equivocationText), ...untrue.map(statementText)]);
       return { outcome: "failed", summary: facts.join("; "), figures, limits, findings };
     }
     if (reports === 0) return { ...undecided("no node reported its chain"), figures };
@@ -59,7 +66,7 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
         ? `no contradiction in ${counted(reports, "status report")}; no block was checked, because none has a known leader`
         : `${counted(signed.length, "signed block")} and ${counted(reports, "status report")} were checked, with no contradiction`;
     return { outcome: "passed", summary, figures, limits, findings: [] };
-  },
+  }),
 
   results: {
     figures: () => ["equivocations", "contradictions", "blocks", "looks"],
@@ -71,6 +78,16 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
 function offenders<T>(found: readonly T[], who: (one: T) => string, did: string, noun: string): readonly string[] {
   if (found.length === 0) return [];
   return [`${names(found.map(who))} ${did}, ${counted(found.length, noun)}`];
+}
+
+function equivocationViolation(one: Equivocation): Violation {
+  const { leader: node, slot, blocks } = one;
+  return violation("equivocation", equivocationText(one), { node }, { slot, blocks: blocks.length });
+}
+
+function statementViolation(one: EventOf<"node.contradiction">): Violation {
+  const { node, t: atMs, about, said, seen } = one;
+  return violation("false-statement", statementText(one), { node, atMs }, { about, said, seen });
 }
 
 function equivocationText({ leader, slot, blocks }: Equivocation): string {

@@ -8,15 +8,18 @@
 
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import type { EventOf } from "../model/events/events.ts";
+import type { EventOf, RunEvent } from "../model/events/events.ts";
 import { foldMachineTrouble } from "../model/evidence/folds/machine-trouble.ts";
 import { type Silence, Timeline } from "../model/evidence/folds/timeline.ts";
 import { findWindow } from "../model/evidence/folds/window.ts";
 import { isBacklog, unexplainedMs } from "../model/evidence/judgement/excuses.ts";
 import { atTime, counted, fingerprint, names, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { listed, resultWith, undecided } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
+import { withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { NO_UNEXPECTED_EXIT_RULES } from "./no-unexpected-exit.rules.ts";
 
@@ -62,7 +65,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
     alarm: () => (event) => (event.type === "node.ended" || event.type === "service.ended") && !event.expected,
   },
 
-  judge(evidence, { maxSilenceMs }) {
+  judge: withViolations((evidence, { maxSilenceMs }) => {
     const { events } = evidence;
     const hungMs = maxSilenceMs ?? Number.POSITIVE_INFINITY;
     const starts = events.filter(({ type }) => type === "node.started" || type === "service.started").length;
@@ -71,25 +74,26 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
       .filter((event) => event.type === "node.ended" || event.type === "service.ended")
       .map((end) => ("service" in end ? { ...end, node: end.service } : end));
     const unexpected = ends.filter(({ expected }) => !expected);
-    const hangs = hangsIn(evidence, hungMs);
+    const exits = unexpected.filter((end) => evidence.fails(exitViolation(end)));
+    const hangs = hangsIn(evidence, hungMs).filter((hang) => evidence.fails(hangViolation(hang)));
     const isUnexplained = (hang: Silence) => unexplainedMs(events, hang) > hungMs && !isBacklog(events, hang);
-    const isCertain = unexpected.length > 0 || hangs.some(isUnexplained);
+    const isCertain = exits.length > 0 || hangs.some(isUnexplained);
     const trouble = isCertain || hangs.length === 0 ? [] : foldMachineTrouble(events);
     const result = resultWith({
       figures: { starts, ends: ends.length, unexpected: unexpected.length },
       limits: { unexpected: 0 },
       findings: listed([
         ...trouble,
-        ...unexpected.map(({ node, start, t, why }) => `${node}, start ${start}, ended ${atTime(t)}: ${why}`),
+        ...exits.map(exitText),
         ...events.filter((event) => event.type === "node.outgrew").map(outgrownText),
         ...hangs.map(hangText),
       ]),
     });
-    const [[first], [longest]] = [unexpected, hangs];
+    const [[first], [longest]] = [exits, hangs];
     const facts = [];
     if (first) {
-      const which = unexpected.length === 1 ? "" : `, first ${first.node}`;
-      facts.push(`${names(unexpected.map(({ node }) => node))} ended unexpectedly${which}: ${first.why}`);
+      const which = exits.length === 1 ? "" : `, first ${first.node}`;
+      facts.push(`${names(exits.map(({ node }) => node))} ended unexpectedly${which}: ${first.why}`);
     }
     if (longest) {
       const time = `${hangs.length === 1 ? "" : "up to "}${seconds(longest.to - longest.from)}`;
@@ -103,14 +107,14 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
       "passed",
       `${counted(starts, "start")}, ${counted(ends.length, "exit")}, all caused${allowed} by the run`,
     );
-  },
+  }),
 
   results: {
     figures: () => ["starts", "ends", "unexpected"],
     topics: ["exits"],
 
-    kindsOfViolation(_, { events }) {
-      const exits = events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
+    kindsOfViolation(judgement, { events }) {
+      const exits = failingExits(judgement, events);
       if (exits.length === 0) return ["silence"];
       return exits.map(
         ({ code, signal, why }) => signal ?? (typeof code === "number" ? `exit code ${code}` : fingerprint(why)),
@@ -118,6 +122,30 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
     },
   },
 };
+
+/** Returns the unexpected exits of nodes, without those that a known bug has excused. */
+export function failingExits({ known, violations }: Judgement, events: readonly RunEvent[]) {
+  return events
+    .filter((event) => event.type === "node.ended")
+    .filter(({ expected }) => !expected)
+    .filter(({ node, t }) => !known || violations?.some((one) => one.node === node && one.atMs === t));
+}
+
+type Exit = Omit<EventOf<"node.ended">, "type">;
+
+function exitViolation(exit: Exit): Violation {
+  const { node, t: atMs, code = null, signal = null, cause = null, why, start } = exit;
+  return violation("unexpected-exit", exitText(exit), { node, atMs }, { code, signal, cause, why, start });
+}
+
+function exitText({ node, start, t, why }: Exit): string {
+  return `${node}, start ${start}, ended ${atTime(t)}: ${why}`;
+}
+
+function hangViolation(hang: Silence): Violation {
+  const { node, from, to, why, isOpen } = hang;
+  return violation("silence", hangText(hang), { node, atMs: from }, { ms: to - from, untilEnd: isOpen, why });
+}
 
 function hangsIn(evidence: Evidence, hungMs: number): readonly Silence[] {
   const search = findWindow(evidence.events);

@@ -27,6 +27,7 @@ export const oddRequests: BuiltInExpectation<typeof noOptions> = {
   comes: "with-workload",
   needsChain: true,
   dependsOnPace: true,
+  traits: ["judgesEachCase"],
 
   planning: {
     describe: () => [`nodes answer odd requests within ${formatDuration(ANSWER_MS)}, never with 5xx, and stay up`],
@@ -35,7 +36,6 @@ export const oddRequests: BuiltInExpectation<typeof noOptions> = {
   judge: (evidence) => withUnsent(judge(evidence), evidence, "odd-requests"),
 
   results: {
-    hasKnownFaults: true,
     figures: () => ["requests", "distinct", "routes", "refused", "excused"],
     kindsOfViolation: kindsBy("route"),
   },

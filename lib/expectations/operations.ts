@@ -41,11 +41,11 @@ export const operations: BuiltInExpectation<typeof noOptions> = {
   comes: "with-workload",
   needsChain: true,
   dependsOnPace: true,
+  traits: ["judgesEachCase"],
 
   judge: inWindow((evidence, window) => withUnsent(judge(evidence, window), evidence, "operations")),
 
   results: {
-    hasKnownFaults: true,
     figures: () => ["operations", "kinds", "missed", "abandoned", "valid", "included", "wrong", "resent", "handedOver"],
     kindsOfViolation: kindsBy("flaw"),
     testedLess: ({ figures: { valid, included, wrong } }) => included === valid && Number(included) + Number(wrong) > 0,

@@ -29,8 +29,8 @@ import type { Judgement, Violation } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import { hasWrittenLimit } from "../plan/request.ts";
 import { conclude, inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./judging/judgements.ts";
-import { KnownFaults } from "./judging/known-faults.ts";
 import { casesToProve } from "./judging/limits.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { PROPAGATION_RULES } from "./propagation.rules.ts";
 import { restartFinder } from "./transactions/transaction-spread.ts";
@@ -93,11 +93,10 @@ export const propagation: BuiltInExpectation<typeof schema> = {
     }),
   },
 
-  judge: inWindow(judge),
+  judge: withViolations(inWindow(judge)),
 
   results: {
     toJudge: "let two connected nodes run for some blocks",
-    hasKnownFaults: true,
     figures: () => [
       ...["blocks", "blocksLost", "arrivalP50Ms", "arrivalP95Ms", "arrivalMaxMs"],
       ...["reorgsDepth1", "reorgsDepth2", "reorgsDeeper", "deepestReorg"],
@@ -141,8 +140,8 @@ function blocksIn({ canonical }: ChainEvidence, { fromSlot, toSlot }: Window): n
   return canonical.filter(({ slot }) => slot >= fromSlot && slot <= toSlot).length;
 }
 
-function judge(evidence: Evidence, window: Window, options: Options): Judgement {
-  const { events, plan } = evidence;
+function judge(evidence: Judging, window: Window, options: Options): Judgement {
+  const { events, plan, fails } = evidence;
   const chain = foldChain(events, window.closedSeq);
   const everyArrival = foldArrivals({ events, plan }, chain, window);
   const arrivals = withoutRivals(everyArrival);
@@ -160,7 +159,6 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   };
   const limits = { maxLostPercent: options.maxLostPercent, falseAlarm: options.falseAlarm };
   const blocks = { ...chain, fates, arrivals: () => arrivals };
-  const faults = new KnownFaults(evidence);
   // Only the default limit has a margin for losses that may be chance.
   const findsExcess = options.maxLostPercent !== USUAL_LOST_PERCENT || hasWrittenLimit(evidence.plan, propagation.kind);
   const { unheard: all, excesses } = judgeLostBlocks(evidence, window, blocks, { ...options, findsExcess });
@@ -168,13 +166,8 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const allDead = judgeLinks(evidence, window, blocks, options).dead.filter(
     ({ from, to }) => !all.some(({ node }) => node === from || node === to),
   );
-  const fails = (violation: Violation) => {
-    const fault = faults.take(violation);
-    return !fault || faults.isRetired(fault) || plan.failOnKnownFaults;
-  };
   const unheard = all.filter((node) => fails(findingOf(node, evidence, window, fates)));
   const dead = allDead.filter((link) => fails(linkViolation(link, evidence)));
-  const known = faults.occurred.length > 0 && { known: faults.occurred };
   if (unheard.length + dead.length > 0) {
     const findings = listed([
       ...unheard.flatMap(({ node, unexplained }) => unexplained.map((one) => lostText(node, one))),
@@ -184,7 +177,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
       "; ",
     );
     const trouble = [...unheard, ...dead].some(({ isCertain }) => isCertain) ? [] : foldMachineTrouble(events);
-    return excused({ outcome: "failed", summary, figures, limits, findings, ...known }, trouble);
+    return excused({ outcome: "failed", summary, figures, limits, findings }, trouble);
   }
   const kept = figures.blocks - figures.blocksLost;
   const { arrivalP50Ms: p50, arrivalP95Ms: p95 } = figures;
@@ -192,13 +185,11 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
     p50 === null || p95 === null
       ? "no block's way to another node was measured"
       : `blocks reached the nodes within ${duration(p50)} (p50) and ${duration(p95)} (p95)`;
-  const broken = [...all.map(unheardText), ...listed(allDead.map(deadText))];
-  const heard = broken.length > 0 ? broken : [keptText(kept, figures.blocks, blocksIn(chain, window) - kept)];
-  const summary = [...heard, way].join("; ");
+  const summary = `${keptText(kept, figures.blocks, blocksIn(chain, window) - kept)}; ${way}`;
   const hasNothingTravelled = timed.length === 0 && (figures.blocks === 0 || evidence.plan.topology.nodes.length === 1);
   if (hasNothingTravelled) return { ...notJudged(summary, figures), limits };
   const [doubt = null] = excesses.map((one) => excessText(one, options, plan.topology.nodes.length));
-  return { ...conclude(false, doubt, summary), figures, limits, findings: [], ...known };
+  return { ...conclude(false, doubt, summary), figures, limits, findings: [] };
 }
 
 function excessText({ node, lost, of }: Excess, { maxLostPercent, falseAlarm }: Options, nodes: number): string {

@@ -7,11 +7,14 @@ import { counted, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
 import { conclude, inWindow, listed, undecided } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
 import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
 import { eventsByNode, peakMemory } from "./judging/node-figures.ts";
 import { recordUsage, sampleUsage } from "./judging/poll-nodes.ts";
+import { withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { RESOURCES_RULES } from "./resources.rules.ts";
 
 const limit = v.optional(v.nullable(positive), null);
 /** Limits on each node's use of its machine; null means no limit. */
@@ -36,6 +39,7 @@ const MEASURES = [
 export const resources: BuiltInExpectation<typeof schema> = {
   kind: "resources",
   rule: "no node used too much memory or CPU time",
+  rules: RESOURCES_RULES,
   options: schema,
   comes: "on-request",
   needsChain: false,
@@ -66,34 +70,43 @@ export const resources: BuiltInExpectation<typeof schema> = {
     collect: sampleUsage,
   },
 
-  judge: inWindow((evidence, window, options) => {
-    const usage = foldUsage(evidence, window);
-    const nodes = evidence.plan.topology.nodes.map(({ name }) => name);
-    const unseen = nodes.filter((name) => !usage.has(name));
-    if (unseen.length === nodes.length) return undecided("the backend doesn't report the nodes' resource use");
-    const measured = limited(options).map(({ option, name, unit }) => {
-      const limit = options[option] ?? Number.POSITIVE_INFINITY;
-      const found = [...usage].map(([node, { [name]: used }]) => ({
-        used,
-        outcome: judgeLimit(used, "<=", limit),
-        text: `${node} used ${used.value.toFixed(1)} ${unit}, at most ${limit} allowed`,
-      }));
-      const most = found.reduce((best, one) => (one.used.value > best.used.value ? one : best));
-      return { option, name, limit, most, found };
-    });
-    const all = measured.flatMap(({ found }) => found);
-    const findings = all.filter(({ outcome }) => outcome === "failed").map(({ text }) => text);
-    const open = all.find(({ outcome }) => outcome === "inconclusive");
-    const blurred = open ? `${open.text}, ${blurText(open.used, (value) => value.toFixed(1))}` : null;
-    const missing = `${counted(unseen.length, "node")} ${unseen.length === 1 ? "was" : "were"} not measured: ${names(unseen)}`;
-    const facts = measured.map(({ most }) => most.text).join("; ");
-    return {
-      ...conclude(findings.length > 0, unseen.length > 0 ? missing : blurred, facts),
-      figures: Object.fromEntries(measured.map(({ name, most }) => [name, Number(most.used.value.toFixed(2))])),
-      limits: Object.fromEntries(measured.map(({ option, limit }) => [option, limit])),
-      findings: listed(findings),
-    };
-  }),
+  judge: withViolations(
+    inWindow((evidence, window, options) => {
+      const usage = foldUsage(evidence, window);
+      const nodes = evidence.plan.topology.nodes.map(({ name }) => name);
+      const unseen = nodes.filter((name) => !usage.has(name));
+      if (unseen.length === nodes.length) return undecided("the backend doesn't report the nodes' resource use");
+      const measured = limited(options).map(({ option, name, unit }) => {
+        const limit = options[option] ?? Number.POSITIVE_INFINITY;
+        const found = [...usage].map(([node, { [name]: used }]) => ({
+          node,
+          metric: name,
+          used,
+          outcome: judgeLimit(used, "<=", limit),
+          text: `${node} used ${used.value.toFixed(1)} ${unit}, at most ${limit} allowed`,
+        }));
+        const most = found.reduce((best, one) => (one.used.value > best.used.value ? one : best));
+        return { option, name, limit, most, found };
+      });
+      const all = measured.flatMap(({ found }) => found);
+      const findings = all
+        .filter(({ outcome }) => outcome === "failed")
+        .filter(({ text, node, metric, used }) =>
+          evidence.fails(violation("usage-too-high", text, { node }, { metric, value: used.value })),
+        )
+        .map(({ text }) => text);
+      const open = all.find(({ outcome }) => outcome === "inconclusive");
+      const blurred = open ? `${open.text}, ${blurText(open.used, (value) => value.toFixed(1))}` : null;
+      const missing = `${counted(unseen.length, "node")} ${unseen.length === 1 ? "was" : "were"} not measured: ${names(unseen)}`;
+      const facts = measured.map(({ most }) => most.text).join("; ");
+      return {
+        ...conclude(findings.length > 0, unseen.length > 0 ? missing : blurred, facts),
+        figures: Object.fromEntries(measured.map(({ name, most }) => [name, Number(most.used.value.toFixed(2))])),
+        limits: Object.fromEntries(measured.map(({ option, limit }) => [option, limit])),
+        findings: listed(findings),
+      };
+    }),
+  ),
 
   results: {
     figures: (options) => limited(options).map(({ name }) => name),

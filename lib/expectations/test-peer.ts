@@ -40,11 +40,11 @@ export const testPeer: BuiltInExpectation<typeof noOptions> = {
   comes: "with-workload",
   needsChain: true,
   dependsOnPace: true,
+  traits: ["judgesEachCase"],
 
   judge,
 
   results: {
-    hasKnownFaults: true,
     figures: () => ["offers", "tested", "untested"],
     kindsOfViolation: kindsBy("case"),
     // Some cases stay untested only because the build's log doesn't say which rule it applied. Such cases alone don't

@@ -15,13 +15,13 @@ import { measureAll } from "../model/evidence/folds/samples.ts";
 import type { Window } from "../model/evidence/folds/window.ts";
 import { between, exactly, type Measured, type Sample } from "../model/evidence/measured.ts";
 import { atTime } from "../model/evidence/text.ts";
-import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Detail, Metric, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { recordApplied } from "./judging/follow-streams.ts";
 import { inWindow, listed, summarise, worstOutcome } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
 import { COMPARISONS, keepsTo } from "./judging/limits.ts";
 import { comparisonMargins } from "./judging/margins.ts";
 import { eventsByNode, measureMetric, measureUsage, metricsFor } from "./judging/node-figures.ts";
@@ -48,7 +48,9 @@ import {
   whyUnknown,
   worstValue,
 } from "./judging/threshold.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { THRESHOLDS_RULES } from "./thresholds.rules.ts";
 import { hopelessLimit } from "./transactions/healthy-latency.ts";
 
 const subject = v.pipe(v.string(), v.minLength(1));
@@ -86,6 +88,7 @@ export function createThresholds(factories: Known): BuiltInExpectation<typeof sc
   return {
     kind: "thresholds",
     rule: "metrics are within your limits",
+    rules: THRESHOLDS_RULES,
     options: schema,
     comes: "on-request",
     needsChain: false,
@@ -139,33 +142,38 @@ export function createThresholds(factories: Known): BuiltInExpectation<typeof sc
       },
     },
 
-    judge: inWindow((evidence, window, { limits, minSamples }) => {
-      const checked = limits.map((limit) => ({ limit, ...check(limit, { evidence, window, minSamples, factories }) }));
-      const outcome = worstOutcome(checked);
-      const broken = checked.filter((one) => one.outcome === "failed");
-      const results = checked
-        .filter((one) => one.outcome === outcome)
-        .map(({ limit, text }) => detail("result", limit, ` ${boundText(limit)}: ${text}`));
-      const details = [
-        ...results,
-        ...checked.flatMap(({ limit, worst }) => (worst ? detail("samples", limit, `: ${worst}`) : [])),
-        ...checked
-          .filter((one) => outcome === "failed" && one.outcome === "inconclusive")
-          .map(({ limit, text }) => detail("samples", limit, ` ${boundText(limit)} wasn't judged: ${text}`)),
-      ];
-      return {
-        ...summarise(
-          outcome,
-          results.map(({ text }) => text),
-        ),
-        // If a metric has both a lower and an upper limit, each limit has its own worst value. Report the value for the
-        // broken limit.
-        figures: Object.fromEntries([...checked, ...broken].map(({ limit, value }) => [limit.subject, value])),
-        limits: Object.fromEntries(limits.map((limit) => [`${limit.subject} ${limit.op}`, limitOf(limit)])),
-        findings: listed(details.map(({ text }) => text)),
-        details,
-      };
-    }),
+    judge: withViolations(
+      inWindow((evidence, window, { limits, minSamples }) => {
+        const checked = limits.map((limit) => ({
+          limit,
+          ...check(limit, { evidence, window, minSamples, factories }),
+        }));
+        const outcome = worstOutcome(checked);
+        const broken = checked.filter((one) => one.outcome === "failed");
+        const results = checked
+          .filter((one) => one.outcome === outcome)
+          .map(({ limit, text }) => detail("result", limit, ` ${boundText(limit)}: ${text}`));
+        const details = [
+          ...results,
+          ...checked.flatMap(({ limit, worst }) => (worst ? detail("samples", limit, `: ${worst}`) : [])),
+          ...checked
+            .filter((one) => outcome === "failed" && one.outcome === "inconclusive")
+            .map(({ limit, text }) => detail("samples", limit, ` ${boundText(limit)} wasn't judged: ${text}`)),
+        ];
+        return {
+          ...summarise(
+            outcome,
+            results.map(({ text }) => text),
+          ),
+          // If a metric has both a lower and an upper limit, each limit has its own worst value. Report the value for
+          // the broken limit.
+          figures: Object.fromEntries([...checked, ...broken].map(({ limit, value }) => [limit.subject, value])),
+          limits: Object.fromEntries(limits.map((limit) => [`${limit.subject} ${limit.op}`, limitOf(limit)])),
+          findings: listed(details.map(({ text }) => text)),
+          details,
+        };
+      }),
+    ),
 
     results: {
       figures: () => [],
@@ -216,7 +224,7 @@ function scalesWithSlots(limits: Json | undefined, i: number, factories: Known):
 
 /** The inputs that all threshold checks of a judgement share. */
 interface Context {
-  readonly evidence: Evidence;
+  readonly evidence: Judging;
   readonly window: Window;
   readonly minSamples: number | null;
   readonly factories: Known;
@@ -300,7 +308,8 @@ function checkValue(
   context: Context,
 ): Checked {
   const { value } = measured;
-  const { outcome, remark } = judgePercentile(samples, percent, measured, percentileLimit(limit, context));
+  const strict = judgePercentile(samples, percent, measured, percentileLimit(limit, context));
+  const { outcome, remark } = unlessKnownBug(strict, limit, value, context);
   const text = `it was ${valueText(limit, value)}${remark}`;
   // Don't list the worst samples of a latency limit here, because the diagnosis already names them with their causes.
   const isCounted = outcome === "failed" && limit.op.startsWith("<") && topicOf(limit.subject) !== undefined;
@@ -308,6 +317,22 @@ function checkValue(
   const beyond = samples.filter((one) => !keepsTo(one.value, limit.op, limitOf(limit)));
   const furthest = worstText(beyond.length > 0 ? beyond : samples, limit.op, (one) => valueText(limit, one));
   return { outcome, text, value, worst: `the worst were ${furthest}` };
+}
+
+/** Records the violation of a limit that has failed. The limit passes if a known bug excuses that violation. */
+function unlessKnownBug(
+  result: PercentileResult,
+  limit: ThresholdLimit,
+  value: number,
+  { evidence }: Context,
+  node?: string,
+): PercentileResult {
+  if (result.outcome !== "failed") return result;
+  const text = `${limitText(limit)}: it was ${valueText(limit, value)}${node ? ` on ${node}` : ""}`;
+  const fields = { metric: limit.subject, op: limit.op, limit: limitOf(limit), value };
+  return evidence.fails(violation("threshold-broken", text, node ? { node } : {}, fields))
+    ? result
+    : { ...result, outcome: "passed" };
 }
 
 function undecided(why: string, value: Metric = null): Checked {
@@ -328,13 +353,12 @@ function checkNodes(limit: ThresholdLimit, subject: Subject<"metric" | "usage">,
       (subject.kind === "metric"
         ? measureMetric(own, subject.metric, subject.over, window, nodes.length)
         : measureUsage(own, subject.measure, subject.over, window)) ?? {};
-    if (!measured) missing.push(node);
-    else
-      found.push({
-        node,
-        value: measured.value,
-        ...judgePercentile(samples, percentOf(subject.over), measured, judgedBy),
-      });
+    if (!measured) {
+      missing.push(node);
+      continue;
+    }
+    const strict = judgePercentile(samples, percentOf(subject.over), measured, judgedBy);
+    found.push({ node, value: measured.value, ...unlessKnownBug(strict, limit, measured.value, context, node) });
   }
   const values = found.map(({ value }) => value);
   const value = worstValue(values, limit.op);

@@ -5,15 +5,21 @@ const TOO_MANY = { explanation: "More transactions were lost, refused or slow th
 export const TRANSACTION_INCLUSION_RULES = {
   "transactions-not-included": rule.plain("accepted transactions never get into the chain", {
     ...TOO_MANY,
+    fields: "`percent` (how many are in the chain)",
     metric: "includedPercent",
   }),
   "transactions-refused": rule.plain("nodes refuse too many valid transactions", {
     ...TOO_MANY,
+    fields: "`percent` (how many were refused)",
     metric: "refusedPercent",
   }),
-  "transactions-slow": rule.plain("transactions take too long to get into the chain", TOO_MANY),
+  "transactions-slow": rule.plain("transactions take too long to get into the chain", {
+    ...TOO_MANY,
+    fields: "`limit` (the option that was broken, such as `p95Ms`)",
+  }),
   "transactions-dropped": rule.plain("a node's blocks lack transactions that it has accepted", {
     explanation: "A node left too many of the transactions that it had accepted out of its own blocks.",
+    fields: "`node`",
   }),
   "transaction-forgotten": rule.plain("a running node forgets a transaction that it has accepted", {
     explanation: "A running node no longer knew a transaction that it had accepted.",

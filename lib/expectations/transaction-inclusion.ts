@@ -18,7 +18,6 @@ import { Excuses } from "../model/evidence/judgement/excuses.ts";
 import { LATENCY_METRICS, latencyMetrics } from "../model/evidence/latency.ts";
 import { between } from "../model/evidence/measured.ts";
 import { counted } from "../model/evidence/text.ts";
-import type { Evidence } from "../model/expectation.ts";
 import type { Judgement, Violation } from "../model/verdict.ts";
 import { percent, positive } from "../plan/bounds.ts";
 import { hasWrittenLimit } from "../plan/request.ts";
@@ -26,10 +25,10 @@ import { unhealthyGenerators } from "./generator-health.ts";
 import { outsideOutages } from "./judging/fault-times.ts";
 import { recordApplied } from "./judging/follow-streams.ts";
 import { conclude, inWindow, listed, percentOf, percentText } from "./judging/judgements.ts";
-import { lateIn, tooMany, violated, violation } from "./judging/lateness.ts";
+import { lateIn, tooMany, violation } from "./judging/lateness.ts";
 import { marginsOf } from "./judging/margins.ts";
 import { minSamples } from "./judging/percentiles.ts";
-import { judgeViolations } from "./judging/violations.ts";
+import { type Judging, judgeViolations, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { TRANSACTION_INCLUSION_RULES } from "./transaction-inclusion.rules.ts";
 import {
@@ -93,7 +92,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
   comes: "with-workload",
   needsChain: true,
   dependsOnPace: true,
-  traits: ["seesSymptoms"],
+  traits: ["judgesEachCase", "seesSymptoms"],
 
   planning: {
     lenientDefault: "maxDroppedPercent",
@@ -123,10 +122,9 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
     },
   },
 
-  judge: inWindow(judge),
+  judge: withViolations(inWindow(judge)),
 
   results: {
-    hasKnownFaults: true,
     figures: () => [
       "planned",
       "started",
@@ -168,7 +166,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
   },
 };
 
-function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
+function judge(evidence: Judging, window: Window, limits: Options): Judgement {
   const { minIncludedPercent, maxRefusedPercent, maxDroppedPercent, maxMissedOrLatePercent } = limits;
   const planned = outsideOutages(evidence, foldTransactions(evidence.events, window.closedSeq), isAccepted);
   const all = planned.judged;
@@ -204,36 +202,41 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   if (includedPercent < minIncludedPercent) {
     const cases = lost.map(({ intended }) => lateIn({ from: intended, to: window.closedAt }));
     const allowed = (1 - minIncludedPercent / 100) * accepted.length;
-    broken.push(tooMany(excuses, { kind: "transactions-not-included", text: inclusion, cases, allowed }));
+    const fields = { percent: includedPercent };
+    broken.push(tooMany(excuses, { kind: "transactions-not-included", text: inclusion, cases, allowed, fields }));
   }
   if (refusedPercent > maxRefusedPercent) {
     const cases = refused.map(({ intended, refusals }) =>
       lateIn({ from: intended, to: refusals.at(-1)?.t ?? window.closedAt }),
     );
     const allowed = (maxRefusedPercent / 100) * started.length;
-    broken.push(tooMany(excuses, { kind: "transactions-refused", text: refusal, cases, allowed }));
+    const fields = { percent: refusedPercent };
+    broken.push(tooMany(excuses, { kind: "transactions-refused", text: refusal, cases, allowed, fields }));
   }
-  for (const { text, ms, allowedCount: allowed } of slow.filter(({ outcome }) => outcome === "failed")) {
+  for (const { text, limit, ms, allowedCount: allowed } of slow.filter(({ outcome }) => outcome === "failed")) {
     const cases = times
       .filter(({ value }) => value > ms)
       .map(({ from, value }) => lateIn({ from, to: from + value }, value - ms));
-    broken.push(tooMany(excuses, { kind: "transactions-slow", text, cases, allowed }));
+    broken.push(tooMany(excuses, { kind: "transactions-slow", text, cases, allowed, fields: { limit } }));
   }
   if (forged.failed) broken.push(...forged.facts.map((text) => violation("invalid-transaction-accepted", text)));
-  for (const { summary: text, spans } of droppers) {
+  for (const { node, summary: text, spans } of droppers) {
     const cases = spans.map((span) => lateIn(span));
-    broken.push(tooMany(excuses, { kind: "transactions-dropped", text, cases, allowed: cases.length / 2 }));
+    broken.push(
+      tooMany(excuses, { kind: "transactions-dropped", text, cases, allowed: cases.length / 2, fields: { node } }),
+    );
   }
   const tolerated = maxDroppedPercent > USUAL_DROPPED_PERCENT ? maxDroppedPercent : 0;
   const repairs = examineLosses(evidence, window, { accepted, chain }, tolerated);
   const losses = judgeViolations(evidence, repairs);
-  const failed = broken.length > 0 || losses.outcome === "failed";
+  const failing = broken.filter(evidence.fails);
+  const failed = failing.length > 0 || losses.outcome === "failed";
   const repaired = repairs.facts === "" ? [] : [repairs.facts];
   const facts = [inclusion, refusal, ...repaired, ...planned.facts, ...slow.map(({ text }) => text), ...forged.facts];
   // A failure names only the limits that broke. The metrics have the rest.
   const summary = (
     failed
-      ? [...broken.map(({ text }) => text), ...(losses.outcome === "failed" ? [losses.summary, ...repaired] : [])]
+      ? [...failing.map(({ text }) => text), ...(losses.outcome === "failed" ? [losses.summary, ...repaired] : [])]
       : facts
   ).join("; ");
   const whyInconclusive = () => {
@@ -251,7 +254,6 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   return {
     ...losses,
     ...conclude(failed, whyInconclusive(), summary),
-    ...violated(evidence, [...broken, ...(losses.violations ?? [])]),
     figures: {
       planned: all.length,
       started: started.length,

@@ -22,14 +22,16 @@ import {
   type ProbeOutcome,
   probeOutcome,
 } from "../model/evidence/judgement/limit-search.ts";
-import type { Evidence } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Judgement, Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { metric } from "../plan/shown.ts";
 import { type LimitOptions, type RateUnit, transactionsIn } from "../workloads/traffic/transactions/options.ts";
 import { inWindow, listed, percentText, summarise, undecided } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { TRANSACTION_LIMIT_RULES } from "./transaction-limit.rules.ts";
 
 /** Options for judging the result of `findLimit`. They default to the search's settings. */
 const schema = v.strictObject({
@@ -49,6 +51,7 @@ type Search = LimitOptions & { readonly per: RateUnit; readonly atLeast: number 
 export const transactionLimit: BuiltInExpectation<typeof schema> = {
   kind: "transaction-limit",
   rule: "the highest sustained rate was found",
+  rules: TRANSACTION_LIMIT_RULES,
   options: schema,
   comes: "with-workload",
   needsChain: true,
@@ -82,7 +85,7 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
     dependsOnLoad: () => true,
   },
 
-  judge: inWindow(judge),
+  judge: withViolations(inWindow(judge)),
 
   results: {
     figures: () => ["low", "high", "probes"],
@@ -96,7 +99,7 @@ function searchIn(plan: Plan, { percentile, withinMs, atLeast }: Options): Searc
   return { ...limit, percentile: percentile ?? limit.percentile, withinMs: withinMs ?? limit.withinMs, per, atLeast };
 }
 
-function judge(evidence: Evidence, window: Window, options: Options): Judgement {
+function judge(evidence: Judging, window: Window, options: Options): Judgement {
   const search = searchIn(evidence.plan, options);
   if (search === null) return undecided("the plan doesn't search for a limit");
   const { percentile, withinMs, precision, confidence, per, atLeast } = search;
@@ -116,9 +119,11 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
           why: `${found.why}; the delay of polling may explain that, and a longer time limit would decide`,
         } as const)
       : found;
+  const isKnownBug =
+    outcome === "failed" && !evidence.fails(violation("limit-too-low", why, {}, { rate: interval.high }));
   const aim = `${metric(percentile)} % included within ${formatDuration(withinMs)}`;
   return {
-    ...summarise(outcome, [why, `${aim}, ${probes.length} rates tried`]),
+    ...summarise(isKnownBug ? "passed" : outcome, [why, `${aim}, ${probes.length} rates tried`]),
     figures: { low: interval.low, high: interval.high, per, closed: interval.closed, probes: probes.length },
     limits: { percentile, withinMs, precision, confidence, atLeast },
     findings: listed(probes.map((probe) => finding(probe, per))),

@@ -15,6 +15,7 @@ import { inWindow, summarise, undecided } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
 import { blurText, judgeLimit } from "./judging/limits.ts";
 import { marginsOf } from "./judging/margins.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { TRANSACTION_THROUGHPUT_RULES } from "./transaction-throughput.rules.ts";
 
@@ -69,7 +70,7 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
     dependsOnLoad: () => true,
   },
 
-  judge: inWindow(judge),
+  judge: withViolations(inWindow(judge)),
 
   results: {
     figures: () => ["included", "rate"],
@@ -106,7 +107,7 @@ function measureRate(evidence: Evidence, window: Window, per: Options["per"]) {
   };
 }
 
-function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): Judgement {
+function judge(evidence: Judging, window: Window, { atLeast, per }: Options): Judgement {
   const measured = measureRate(evidence, window, per);
   if (!measured) return undecided("no transaction was sent");
   const { span, included, rate, unsent, rateOf } = measured;
@@ -114,13 +115,15 @@ function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): J
   const found = judgeLimit(rate, ">=", atLeast);
   // The network might have reached the rate if the generator had sent everything on time.
   const wasLate = found === "failed" && rateOf(included.most + unsent) >= atLeast;
-  const outcome = wasLate ? "inconclusive" : found;
+  const late = lateIn(span, (1 - rate.value / atLeast) * (span.to - span.from));
+  const strict = wasLate ? "inconclusive" : found;
+  const isKnownBug =
+    strict === "failed" && !evidence.fails(violation("rate-too-low", facts, late, { rate: rate.value }));
+  const outcome = isKnownBug ? "passed" : strict;
   const doubt = wasLate
     ? `the generator itself was late with ${counted(unsent, "transaction")}`
     : `the rate was ${metric(rate.value)}, ${blurText(rate, metric)}`;
-  const late = lateIn(span, (1 - rate.value / atLeast) * (span.to - span.from));
   return {
-    ...(outcome === "failed" && { violations: [violation("rate-too-low", facts, late)] }),
     ...summarise(outcome, outcome === "inconclusive" ? [doubt, facts] : [facts]),
     figures: { included: included.value, rate: Number(rate.value.toPrecision(4)), per },
     limits: { atLeast },

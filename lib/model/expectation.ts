@@ -88,6 +88,10 @@ export type Trait =
    */
   | "namesStates"
   | "hasSeveralStates"
+  /** The check judges single cases, so the rest of the run can't undo a violation, unless that is only a delay. */
+  | "judgesEachCase"
+  /** The check reports only its first violation. It takes no known bugs, because they could hide a second one. */
+  | "stopsAtViolation"
   | "forbidsExits"
   | "readsPanics"
   | "limitsMetrics"
@@ -116,8 +120,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   /** True if the check judges the blockchain. It then can't be used with nodes that have no blockchain. */
   readonly needsChain: boolean;
   /**
-   * True if a stalled or overloaded machine can make the check fail. Ignored if a judgement has `violations`, because
-   * the run then decides for each violation separately.
+   * True if a stalled or overloaded machine can make the check fail. Ignored if a judgement has `violations` whose
+   * rules lack `isWholeCheck`, because the run then decides for each violation separately.
    */
   readonly dependsOnPace: boolean;
   readonly traits?: readonly Trait[];
@@ -234,8 +238,6 @@ interface Results<Options> {
    * shrinks a failing scenario, the smaller scenario must fail in the same ways.
    */
   kindsOfViolation?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
-  /** Set if the check distinguishes known bugs from new ones, so that a scenario can declare a known bug for it. */
-  readonly hasKnownFaults?: true;
   /**
    * Returns true if a judgement is inconclusive only because the run tested less than was planned. A search for bugs
    * then still counts the run.

@@ -38,6 +38,11 @@ export interface Rule {
   /** The anomaly that a search makes of a warning. Null if it isn't about the nodes, or is already in the verdict. */
   readonly lead?: (typeof LEAD_KINDS)[number] | null;
   readonly isWarning?: true;
+  /**
+   * Set if only known bugs look at the single violation. Trouble of the machine, an early end and a search then apply
+   * to the check's failure as a whole, from which the stored names of bugs come.
+   */
+  readonly isWholeCheck?: true;
   /** Set if the rule is judged only at fixed moments, so that the time of a violation says nothing about its cause. */
   readonly isPeriodic?: true;
   /** Set if any request breaks the rule when its node crashes, even if the request didn't cause the crash. */
@@ -62,7 +67,7 @@ export const rule = {
   standstill: withImpact("standstill"),
   plain: withImpact("plain"),
   /** Creates a rule that stands for the failure of a whole check, and so takes its title from that failure. */
-  wholeCheck: (details: Details): Rule => ({ ...details, impact: "plain" }),
+  wholeCheck: (details: Details): Rule => ({ ...details, impact: "plain", isWholeCheck: true }),
   warning(details: Details & Pick<Rule, "title"> & Required<Pick<Rule, "lead">>): Rule {
     return { ...details, impact: "plain", isWarning: true };
   },

@@ -1,15 +1,17 @@
 import { nameViolation } from "../expectations/all-rules.ts";
+import { hasTrait } from "../expectations/built-in.ts";
+import { classify } from "../expectations/judging/classify.ts";
 import { knownFaultsFor } from "../expectations/judging/known-faults.ts";
-
-import { Excuses } from "../model/evidence/judgement/excuses.ts";
-
-import type { Violation } from "../model/verdict.ts";
+import type { Evidence, ExpectationKind } from "../model/expectation.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { pollUnitMs } from "../plan/clock.ts";
 import { knownExpectations } from "../plan/components.ts";
 import type { Network, Run, SoughtFailure } from "./run.ts";
 import { withLogs } from "./stages/logs-so-far.ts";
 import { evidenceSoFar } from "./stages/watch-suspects.ts";
 import type { Window } from "./window.ts";
+
+type Options = Parameters<ExpectationKind["judge"]>[1];
 
 const LOOK_MS = 1_000;
 /** The run continues for this long after a check has signalled a failure, so that the consequences are recorded too. */
@@ -68,11 +70,7 @@ async function certainFailure(run: Run, network: Network, signal: AbortSignal): 
     // A run that only looks for one failure skips the grace period, because it needn't record the consequences.
     await clock.sleep((run.endsAt ? 0 : GRACE_MS) + GRACE_SLOTS * plan.consensus.slotMs, signal);
     const evidence = evidenceSoFar(run, network);
-    const excuses = new Excuses(evidence.events);
-    const failed = alarmed.find(({ kind, options }) => {
-      const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
-      return excuses.weigh(judgement, kind.dependsOnPace).outcome === "failed";
-    });
+    const failed = alarmed.find((check) => judgeSoFar(check, evidence).outcome === "failed");
     if (failed) return failed.kind.kind;
   }
 }
@@ -93,18 +91,18 @@ async function soughtFailure(
   const isShown = ({ kind, options }: NonNullable<typeof watched>) => {
     const soFar = evidenceSoFar(run, network);
     const evidence = kind.observing?.readLogs ? withLogs(soFar, window, [sought.expectation], signal) : soFar;
-    const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
-    const { outcome } = new Excuses(evidence.events).weigh(judgement, kind.dependsOnPace);
+    const judgement = judgeSoFar({ kind, options }, evidence);
     // Ignore violations that only say that something is late. They may still resolve, and the full run might pass.
     const lasting = judgement.violations?.filter((one) => one.lateSinceMs === undefined && hasItsWay(one));
-    const certain = lasting && kind.results?.hasKnownFaults ? { ...judgement, violations: lasting } : judgement;
+    const certain = lasting && hasTrait("judgesEachCase")(kind) ? { ...judgement, violations: lasting } : judgement;
     return (
-      outcome === "failed" && kind.results?.kindsOfViolation?.(certain, evidence).includes(sought.finding) === true
+      judgement.outcome === "failed" &&
+      kind.results?.kindsOfViolation?.(certain, evidence).includes(sought.finding) === true
     );
   };
   // Only failures that can't be undone end the run early: a broken invariant, or a node that has lagged for too long.
   const isFinal = ({ kind }: NonNullable<typeof watched>) =>
-    (kind.results?.hasKnownFaults === true || kind.traits?.includes("limitsLag") === true) && !kind.dependsOnPace;
+    (hasTrait("judgesEachCase")(kind) || hasTrait("limitsLag")(kind)) && !kind.dependsOnPace;
   for (let looks = 0; looks < 2; ) {
     // Each check rereads all logs, so checks become less frequent as the logs grow.
     const readingMs = watched?.kind.observing?.readLogs && looks === 0 ? clock.now() / LOOKS_AT_LOGS : 0;
@@ -112,6 +110,11 @@ async function soughtFailure(
     looks = watched && isFinal(watched) && isShown(watched) ? looks + 1 : 0;
   }
   return sought.expectation;
+}
+
+function judgeSoFar({ kind, options }: { kind: ExpectationKind; options: Options }, evidence: Evidence): Judgement {
+  const judgement = kind.judge({ ...evidence, knownFaults: knownFaultsFor(evidence, kind.kind) }, options);
+  return classify(judgement, { ...kind, name: kind.kind }, evidence);
 }
 
 /** Runs work with a signal that also aborts when the run ends early. That abort isn't an error. */

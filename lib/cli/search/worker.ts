@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { digestOf } from "../../core/canonical-json.ts";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
-import { wasCutOff } from "../../expectations/judging/cut-short.ts";
+import { wasCutOff } from "../../expectations/judging/classify.ts";
 import { dieAfterParent } from "../../host/runtime/parent-watch.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { foldProverTrouble } from "../../model/evidence/folds/proving.ts";

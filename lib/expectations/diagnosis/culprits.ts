@@ -1,6 +1,7 @@
 import { largest } from "../../core/statistics/extremes.ts";
 import type { Judgement, Margin, Topic, Violation } from "../../model/verdict.ts";
 import { BUILT_IN_EXPECTATIONS, hasTrait } from "../built-in.ts";
+import { separateViolations } from "../judging/classify.ts";
 import { healthyLatencyMs } from "../transactions/healthy-latency.ts";
 import { type BrokenMetric, badSamples, brokenMetrics } from "./bad-samples.ts";
 import { stepTroubles } from "./failed-step.ts";
@@ -74,13 +75,11 @@ export function runCulprits(
         culprits.map((one) => ({ expectation: judged.expectation, topic, ...one })),
       ),
     );
-  const ofRules = expectations.flatMap(({ expectation, outcome, violations = [] }) =>
-    culpritsAmong(outcome === "failed" ? violations.flatMap((one) => offenderOf(one, history)) : []).map((one) => ({
-      expectation,
-      topic: "rule" as const,
-      ...one,
-    })),
-  );
+  const ofRules = expectations.flatMap((judged) => {
+    const violations = (judged.outcome === "failed" && separateViolations(judged)) || [];
+    const culprits = culpritsAmong(violations.flatMap((one) => offenderOf(one, history)));
+    return culprits.map((one) => ({ expectation: judged.expectation, topic: "rule" as const, ...one }));
+  });
   return [
     ...ofStep,
     ...ofRules,

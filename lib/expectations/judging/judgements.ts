@@ -21,9 +21,9 @@ export function notJudged(why: string, figures: Judgement["figures"] = {}): Judg
 }
 
 /** Passes the run's judged time window to `judge`. If the run has none, the result is inconclusive and says why. */
-export function inWindow<Options>(
-  judge: (evidence: Evidence, window: Window, options: Options) => Judgement,
-): (evidence: Evidence, options: Options) => Judgement {
+export function inWindow<Options, Given extends Evidence = Evidence>(
+  judge: (evidence: Given, window: Window, options: Options) => Judgement,
+): (evidence: Given, options: Options) => Judgement {
   return (evidence, options) => {
     const search = findWindow(evidence.events);
     return "window" in search

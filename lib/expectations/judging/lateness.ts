@@ -14,12 +14,14 @@ export function lateIn({ from, to }: Span, lateByMs?: number): Lateness {
 }
 
 /**
- * Creates a violation. If `late` gives the period of a delay, a busy machine during that period can excuse the
+ * Creates a violation. If `about` gives the period of a delay, a busy machine during that period can excuse the
  * violation.
  */
-export function violation(kind: RuleId, text: string, late: Lateness = {}, node?: string): Violation {
-  return { kind, text, ...(node !== undefined && { node }), ...late, fields: {} };
+export function violation(kind: RuleId, text: string, about: About = {}, fields: Violation["fields"] = {}): Violation {
+  return { kind, text, ...about, fields };
 }
+
+type About = Lateness & Pick<Violation, "node">;
 
 /** Returns a judgement's `violations`. Those that a busy machine explains come last, so they are cut first. */
 export function violated({ events }: Evidence, all: readonly Violation[]): Pick<Judgement, "violations"> {
@@ -48,12 +50,13 @@ interface Counted {
   readonly text: string;
   readonly cases: readonly Lateness[];
   readonly allowed: number;
+  readonly fields: Violation["fields"];
 }
 
 /**
  * Returns the violation for too many late cases. The violation carries the times of one case, chosen so that a busy
  * machine excuses it only if the unexplained cases stay within the limit.
  */
-export function tooMany(excuses: Excuses, { kind, text, cases, allowed }: Counted): Violation {
-  return violation(kind, text, excuses.decisive(cases, allowed));
+export function tooMany(excuses: Excuses, { kind, text, cases, allowed, fields }: Counted): Violation {
+  return violation(kind, text, excuses.decisive(cases, allowed), fields);
 }

@@ -26,27 +26,71 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
   const faults = new KnownFaults(evidence);
   const ofKnown: Violation[] = [];
   const isNew = (finding: Violation) => {
-    const fault = faults.take(finding);
-    if (fault && faults.isRetired(fault))
-      ofKnown.push({ ...finding, text: `retired bug ${fault.id} is back: ${finding.text}` });
-    else if (fault && evidence.plan.failOnKnownFaults)
-      ofKnown.push({ ...finding, text: `known bug ${fault.id}: ${finding.text}` });
-    return !fault;
+    const left = applyKnownBugs(finding, faults, evidence);
+    if (left && left !== finding) ofKnown.push(left);
+    return left === finding;
   };
   const fresh = examined.violations.filter(isNew);
   const warnings = examined.warnings?.filter(isNew) ?? [];
   const violations = [...fresh, ...ofKnown];
   const known = faults.occurred;
   const rest = { figures, limits: {}, ...(warnings.length > 0 && { warnings }), ...(known.length > 0 && { known }) };
-  const [worst] = violations;
-  if (!worst) return { outcome: "passed", summary: facts, findings: [], ...rest };
+  if (violations.length === 0) return { outcome: "passed", summary: facts, findings: [], ...rest };
   return {
     outcome: "failed",
-    summary: violations.length === 1 ? worst.text : `${worst.text}, and ${violations.length - 1} more`,
+    summary: summaryOf(violations),
     findings: listed(violations.slice(1).map(({ text }) => text)),
     ...violated(evidence, violations),
     ...rest,
   };
+}
+
+/**
+ * Returns the violation itself if it is new, and undefined if a known bug excuses it. If the plan fails on that bug or
+ * has retired it, returns a copy that names the bug.
+ */
+function applyKnownBugs(violation: Violation, faults: KnownFaults, { plan }: Evidence): Violation | undefined {
+  const fault = faults.take(violation);
+  if (!fault) return violation;
+  if (faults.isRetired(fault)) return { ...violation, text: `retired bug ${fault.id} is back: ${violation.text}` };
+  return plan.failOnKnownFaults ? { ...violation, text: `known bug ${fault.id}: ${violation.text}` } : undefined;
+}
+
+/** The evidence for a check that writes its own summary. */
+export interface Judging extends Evidence {
+  /** Records a violation. Returns true if it must fail the check, and false if a known bug excuses it. */
+  fails(violation: Violation): boolean;
+}
+
+/**
+ * Adds the recorded violations and known bugs to a check's judgement. If `fails` returns false, the check must go on as
+ * if that violation hadn't happened, so that it still finds its other failures and its doubts.
+ */
+export function withViolations<Options>(judge: (evidence: Judging, options: Options) => Judgement) {
+  return (evidence: Evidence, options: Options): Judgement => {
+    const faults = new KnownFaults(evidence);
+    const failing: Violation[] = [];
+    const excused: Violation[] = [];
+    const fails = (violation: Violation) => {
+      const left = applyKnownBugs(violation, faults, evidence);
+      (left ? failing : excused).push(left ?? violation);
+      return left !== undefined;
+    };
+    const judgement = judge({ ...evidence, fails }, options);
+    const known = [...faults.occurred, ...(judgement.known ?? [])];
+    // The usual summary of a pass would deny what the known bugs did.
+    const isExcused = excused.length > 0 && judgement.outcome === "passed" && !judgement.notJudged;
+    return {
+      ...judgement,
+      ...(isExcused && { summary: `only known bugs broke the rule: ${summaryOf(excused)}` }),
+      ...violated(evidence, [...failing, ...(judgement.violations ?? [])]),
+      ...(known.length > 0 && { known }),
+    };
+  };
+}
+
+function summaryOf([worst, ...more]: readonly Violation[]): string {
+  return more.length === 0 ? `${worst?.text}` : `${worst?.text}, and ${more.length} more`;
 }
 
 /** Keeps the first finding of each cause, with a count. New findings are never merged with those of a known bug. */

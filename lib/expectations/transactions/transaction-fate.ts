@@ -52,6 +52,7 @@ export const FALSE_ALARM = 1e-6;
 
 /** A node that seems to have dropped transactions that it had accepted. */
 interface Dropper {
+  readonly node: string;
   /** True if it dropped significantly more than is allowed. */
   readonly isProven: boolean;
   /** Set if it dropped more than is allowed, but that may be chance. Says what would decide. */
@@ -124,7 +125,7 @@ export function droppersOf(
     const part = percentText(percentOf(findings.length, all));
     const summary = `${node} dropped ${findings.length} of ${all} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
     const doubt = `${summary}; about ${casesToProve(share, limit, falseAlarm)} such transactions would tell that from chance`;
-    return { isProven, doubt: !isProven && share > limit ? doubt : undefined, summary, findings, spans };
+    return { node, isProven, doubt: !isProven && share > limit ? doubt : undefined, summary, findings, spans };
   });
 }
 

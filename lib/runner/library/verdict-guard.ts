@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
+import { separateViolations } from "../../expectations/judging/classify.ts";
 import type { Plan } from "../../model/plan.ts";
 import { isRequested } from "../../plan/request.ts";
 import type { RunReport } from "../record/run-report.ts";
@@ -57,7 +58,9 @@ export class VerdictGuard {
 function isMerelyShort({ expectations }: RunReport, plan: Plan): boolean {
   const requested = plan.expectations.filter((one) => isRequested(one, BUILT_IN_EXPECTATIONS)).map(({ name }) => name);
   const open = expectations.filter(({ outcome }) => outcome === "inconclusive");
-  return open.length > 0 && open.every((one) => !requested.includes(one.expectation) && !one.violations?.length);
+  return (
+    open.length > 0 && open.every((one) => !requested.includes(one.expectation) && !separateViolations(one)?.length)
+  );
 }
 
 /** Adds the run folder to the message of one of our errors. Returns anything else unchanged. */

@@ -3,26 +3,22 @@
  *
  * 1. The nodes are stopped, unless they must stay up, and the checks read the logs.
  * 2. Each check judges the same events once. A check that throws is inconclusive.
- * 3. A failure becomes inconclusive if trouble of the machine explains it. A pass becomes inconclusive if the check
- *    stopped recording its evidence.
- * 4. If the run ended early, a check that needed the rest of the run isn't judged.
- * 5. Unless a check has failed, each check that the user asked for is inconclusive if it had too little to examine.
- * 6. The verdict is the worst outcome of the checks and the workloads. A run is inconclusive if no check examined
+ * 3. `classify` weighs each judgement against trouble of the machine and an early end of the run.
+ * 4. Unless a check has failed, each check that the user asked for is inconclusive if it had too little to examine.
+ * 5. The verdict is the worst outcome of the checks and the workloads. A run is inconclusive if no check examined
  *    anything, or if no node ran one of its programs.
  */
 
 import { copyOf } from "../../core/copy.ts";
 import { errorText, must } from "../../core/errors.ts";
-import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { tallyText } from "../../expectations/diagnosis/culprit-text.ts";
 import { talliesOf } from "../../expectations/diagnosis/culprits.ts";
 import { foldHistory } from "../../expectations/diagnosis/fold-history.ts";
 import type { History } from "../../expectations/diagnosis/history.ts";
 import { mainCauseText } from "../../expectations/diagnosis/main-cause.ts";
 import { versionTexts } from "../../expectations/diagnosis/versions.ts";
-import { cutOff, cutShort } from "../../expectations/judging/cut-short.ts";
+import { classify } from "../../expectations/judging/classify.ts";
 import { knownFaultsFor, withAbsentFaults } from "../../expectations/judging/known-faults.ts";
-import { unlessBlind } from "../../expectations/judging/stopped-looking.ts";
 import { withFirst } from "../../model/details.ts";
 import type { EventSink, RunEvent } from "../../model/events/events.ts";
 import { foldMachineTrouble } from "../../model/evidence/folds/machine-trouble.ts";
@@ -153,7 +149,7 @@ export function judgeAll(
 ): readonly JudgedExpectation[] {
   const judgements = new Map<string, Judgement | undefined>();
   const excuses = new Excuses(recorded.events);
-  const cut = recorded.events.findLast((event) => event.type === "window.cut");
+  const isCut = recorded.events.some((event) => event.type === "window.cut");
   let history: History | undefined;
   const judgementOf = (name: string): Judgement | undefined => {
     const found = expectations.find(({ expectation }) => expectation.name === name);
@@ -164,17 +160,8 @@ export function judgeAll(
     const judged = found.custom
       ? bare
       : withCulprits(bare, found.kind, recorded.plan, () => (history ??= foldHistory(recorded)));
-    const weighed = unlessBlind(excuses.weigh(judged, found.dependsOnPace), recorded.events, name);
-    // A failure that doesn't depend on timing counts even if the run ended early, because the early end can't have
-    // caused it.
-    const isProof = weighed.outcome === "failed" && !weighed.violations && !found.dependsOnPace;
-    const shortened =
-      cut?.expectation !== undefined && cut.expectation !== name && !isProof
-        ? cutShort(weighed, cut, judgementOf(cut.expectation)?.outcome === "failed")
-        : weighed;
-    const builtIn = found.custom ? undefined : BUILT_IN_EXPECTATIONS.get(found.kind);
-    const judgement = cut && cut.expectation === undefined ? cutOff(weighed, builtIn, recorded.events) : shortened;
-    judgements.set(name, cut ? judgement : withAbsentFaults(judgement, recorded, name));
+    const judgement = classify(judged, { ...found, name }, evidence, excuses);
+    judgements.set(name, isCut ? judgement : withAbsentFaults(judgement, recorded, name));
     return judgements.get(name);
   };
   const all = expectations.map(({ kind, expectation: { name } }) => ({

@@ -55,8 +55,8 @@ function readLine(call: string, value: unknown): Read<string> {
 }
 
 function readExpectation(call: string, value: unknown): Read<string> {
-  const names = [...BUILT_IN_EXPECTATIONS.values()].flatMap(({ kind, results }) =>
-    results?.hasKnownFaults ? kind : [],
+  const names = [...BUILT_IN_EXPECTATIONS.values()].flatMap(({ kind, rules, traits }) =>
+    rules && !traits?.includes("stopsAtViolation") ? kind : [],
   );
   if (typeof value === "string" && names.includes(value)) return { value };
   return isNot(call, value, "an expectation with known bugs", available(asText(value), names), "NR-PLAN-EXPECTATION");

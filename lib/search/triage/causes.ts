@@ -10,6 +10,7 @@
  *
  * Each failure then gets the evidence for its page, from the violation that shows it best.
  */
+
 import { digestOf } from "../../core/canonical-json.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { findRule, nameViolation } from "../../expectations/all-rules.ts";
@@ -17,6 +18,8 @@ import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts"
 import { type Culprit, talliesOf } from "../../expectations/diagnosis/culprits.ts";
 import type { Cause, History } from "../../expectations/diagnosis/history.ts";
 import type { Logged } from "../../expectations/diagnosis/warnings.ts";
+import { separateViolations } from "../../expectations/judging/classify.ts";
+import { failingExits } from "../../expectations/no-unexpected-exit.ts";
 import { type Named, nameFailure, panicTitle, quoted, refusalIn } from "../../expectations/titles.ts";
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
@@ -141,9 +144,7 @@ function causesOf(own: Case, warningsOf: (node: string) => Warnings): readonly T
 
 function exitsOf({ failure, judged, remains }: Case): readonly Traced[] {
   const kindsOf = BUILT_IN_EXPECTATIONS.get(judged.kind)?.results?.kindsOfViolation;
-  const exits = remains.events
-    .filter((event) => event.type === "node.ended")
-    .filter(({ expected }) => !expected)
+  const exits = failingExits(judged, remains.events)
     .filter((exit) => kindsOf?.(judged, { plan: remains.plan, events: [exit] }).includes(failure.finding))
     .map((exit) => exitTrace(exit, remains));
   // A node can exit before it has logged its panic. The panic of a node that exited at the same time then explains both.
@@ -218,7 +219,7 @@ function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
 
   const isAnswer = role === "proof" && Number(violation?.fields["status"]) >= 400;
   const crash = violation && crashBehind(violation, remains);
-  const texts = judged.violations ? violations.map(({ text }) => text) : judged.findings;
+  const texts = separateViolations(judged) ? violations.map(({ text }) => text) : judged.findings;
   return {
     ...failure,
     ...(isLater && { summary: violation.text }),

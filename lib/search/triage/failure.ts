@@ -1,5 +1,5 @@
-import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
-import { wasCutOff } from "../../expectations/judging/cut-short.ts";
+import { BUILT_IN_EXPECTATIONS, hasTrait } from "../../expectations/built-in.ts";
+import { separateViolations, wasCutOff } from "../../expectations/judging/classify.ts";
 import { failedCheck } from "../../model/evidence/folds/steps.ts";
 import { Excuses } from "../../model/evidence/judgement/excuses.ts";
 import { ownFingerprint } from "../../model/evidence/text.ts";
@@ -201,7 +201,7 @@ export function failuresOf(
   return [...judged, ...thrown];
 }
 
-const namesKinds = ({ kind }: JudgedExpectation) => BUILT_IN_EXPECTATIONS.get(kind)?.results?.hasKnownFaults === true;
+const namesKinds = hasTrait("judgesEachCase");
 
 /**
  * Returns a check's violations without those that a busy machine may have caused, or all of them if that leaves none.
@@ -222,7 +222,7 @@ export function violationsOf(
   recorded: Pick<Evidence, "plan" | "events">,
 ): readonly Violation[] {
   const { rules, results: { kindsOfViolation } = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind) ?? {};
-  const all = unexplained(judged, recorded);
+  const all = unexplained({ ...judged, violations: separateViolations(judged) }, recorded);
   if (kindsOfViolation)
     return all.filter((one) => kindsOfViolation({ ...judged, violations: [one] }, recorded).includes(finding));
   const limit = brokenLimits(judged).find(({ name }) => name === finding);

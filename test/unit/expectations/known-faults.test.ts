@@ -137,6 +137,8 @@ test("a known bug that is malformed, or could cover any finding of its kind, is 
     [{ where: { blocks: { atLeast: 3, atMost: 1 } } }, /no number is at least 3 and at most 1/],
     [{ expectation: "chain-rule" }, /Did you mean.*chain-rules/],
     [{ expectation: "agreement" }, /not an expectation with known bugs/],
+    [{ expectation: "steps" }, /not an expectation with known bugs/],
+    [{ expectation: "promql" }, /not an expectation with known bugs/],
     [{ title: "two\nlines" }, /not one line of text/],
     [{ kinds: "x" }, /has no option "kinds"/],
   ];

@@ -33,7 +33,25 @@ test("every rule has an explanation, and a title unless it is a warning or stand
   assert.ok(listed.length > 150, `only ${listed.length} rules were read`);
   for (const [id, { explanation }] of listed) assert.match(explanation, /^\S.{20,}\.$/, id);
   const untitled = listed.filter(([kind, { isWarning }]) => !isWarning && !nameViolation({ kind, fields: {} }));
-  assert.deepEqual(untitled.map(([id]) => id).sort(), ["node behind", "silence", "standstill", "step-failed"]);
+  assert.deepEqual(untitled.map(([id]) => id).sort(), [
+    "balance-mismatch",
+    "endpoint-too-slow",
+    "equivocation",
+    "false-statement",
+    "invalid-transfer",
+    "limit-too-low",
+    "log-rule-broken",
+    "mempool-not-empty",
+    "node behind",
+    "node-behind",
+    "not-ready",
+    "silence",
+    "standstill",
+    "step-failed",
+    "threshold-broken",
+    "unexpected-exit",
+    "usage-too-high",
+  ]);
 });
 
 test("a kind of violation that only a custom check reports has no rule", () => {

@@ -31,7 +31,7 @@ export interface LagRules {
 }
 
 export interface Lags {
-  /** Each node's longest lag, the longest first. */
+  /** All lags, in the order in which they ended. */
   readonly lags: readonly Lag[];
   /** The longest lag, whose bounds also cover the lags that began or ended between two comparisons. */
   readonly longest: Measured;
@@ -119,7 +119,7 @@ class Race {
   readonly heights = new Map<string, number>();
   readonly compared = new Set<string>();
   readonly #blocks: number;
-  readonly #longest = new Map<string, Lag>();
+  readonly #ended: Lag[] = [];
   #open = new Map<string, OpenLag>();
   #comparedAt: number;
   /** The longest time from the last comparison before a lag to the last one within it. */
@@ -158,23 +158,24 @@ class Race {
         if (lasts) before.delete(node);
       }
     }
-    for (const lag of before.values()) this.#keep({ ...lag, isOpen: false });
+    for (const lag of before.values()) this.#ended.push({ ...lag, isOpen: false });
     this.#comparedAt = t;
   }
 
   finish(): readonly Lag[] {
-    for (const lag of this.#open.values()) this.#keep(lag);
-    return [...this.#longest.values()].sort((a, b) => lagMs(b) - lagMs(a) || a.height - b.height);
+    return [...this.#ended, ...this.#open.values()];
   }
 
   #highestIn(group: Group): number {
     return group.reduce((most, { name }) => Math.max(most, this.heightOf(name)), 0);
   }
+}
 
-  #keep(lag: Lag): void {
-    const longest = this.#longest.get(lag.node);
-    if (!longest || lagMs(lag) >= lagMs(longest)) this.#longest.set(lag.node, lag);
-  }
+/** Returns each node's longest lag, the longest first. */
+export function longestOfEachNode(lags: readonly Lag[]): readonly Lag[] {
+  return [...Map.groupBy(lags, ({ node }) => node).values()]
+    .map((own) => own.reduce((longest, lag) => (lagMs(lag) >= lagMs(longest) ? lag : longest)))
+    .sort((a, b) => lagMs(b) - lagMs(a) || a.height - b.height);
 }
 
 export function lagMs({ from, to }: Span): number {

@@ -57,9 +57,8 @@ export class Excuses {
    * no violations has no time of failure. For such a judgement, any machine problem in the judged window suffices, if a
    * slow machine can make the check fail (`dependsOnPace`).
    */
-  weigh(judgement: Judgement, dependsOnPace: boolean): Judgement {
+  weigh(judgement: Judgement, dependsOnPace: boolean, violations = judgement.violations ?? []): Judgement {
     if (judgement.outcome !== "failed") return judgement;
-    const { violations = [] } = judgement;
     if (violations.length === 0)
       return dependsOnPace ? excused(judgement, foldMachineTrouble(this.#events)) : judgement;
     return violations.every((one) => this.explains(one)) ? excused(judgement, this.#sentences) : judgement;

@@ -36,8 +36,13 @@ interface Gap {
  * Judges whether the chain grew as fast as its stake allows. There are two tests, each with the promised probability of
  * a false alarm: the window must have enough blocks, and no gap may be longer than chance explains. Too few blocks fail
  * even in a short window. Enough blocks pass only if a chain at half speed would have been caught.
+ * @param isKnownBug true if known bugs excuse each failed test, so that only the doubts are left to judge
  */
-export function judgeLiveness(evidence: LivenessEvidence, promise: LivenessPromise = LIVENESS_PROMISE): Judgement {
+export function judgeLiveness(
+  evidence: LivenessEvidence,
+  promise: LivenessPromise = LIVENESS_PROMISE,
+  isKnownBug = false,
+): Judgement {
   const { fromSlot, toSlot } = evidence.window;
   const limits = livenessLimits(slotsOf(evidence.window).map(evidence.occupancy), promise);
   const { slots } = limits;
@@ -47,7 +52,7 @@ export function judgeLiveness(evidence: LivenessEvidence, promise: LivenessPromi
   const count = blocks.length + unseen;
   const longest = gaps.filter((gap) => gap.unseen === 0).reduce((most, gap) => Math.max(most, gap.slots), 0);
 
-  const failed = count < limits.minimumBlocks || longest > limits.longestGap;
+  const failed = !isKnownBug && (count < limits.minimumBlocks || longest > limits.longestGap);
   const doubt = failed ? null : whyInconclusive(limits, unseen, promise);
   const facts =
     `${counted(count, "block")} in ${counted(slots, "slot")}, at least ${limits.minimumBlocks} needed; ` +

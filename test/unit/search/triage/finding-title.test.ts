@@ -57,7 +57,11 @@ test("every kind of violation has a short title without numbers", () => {
   const kinds = [...documentedKinds(), "frequent-error"];
   assert.ok(kinds.length > 70, `only ${kinds.length} kinds were read`);
   // These kinds of violation need no title of their own, because they stand for the failure of a whole check.
-  const ofChecks = ["silence", "standstill", "step-failed"];
+  const ofChecks = [
+    ...["silence", "standstill", "step-failed", "unexpected-exit", "not-ready", "equivocation", "false-statement"],
+    ...["invalid-transfer", "balance-mismatch", "mempool-not-empty", "log-rule-broken", "usage-too-high"],
+    ...["threshold-broken", "node-behind", "endpoint-too-slow", "limit-too-low"],
+  ];
   const unfit = kinds
     .filter((kind) => !ofChecks.includes(kind))
     .filter((kind) => !/^[a-z][^\d.;]{10,90}$/.test(nameViolation({ kind, fields: {} })?.title ?? ""));
