@@ -2,6 +2,7 @@ import { NotCopyable } from "../../host/dev-proofs/embedded-keys.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { SignalInterrupt } from "../../host/processes/signal-interrupt.ts";
 import { newRunId } from "../../host/run-folder/run-folder.ts";
+import { fingerprint } from "../../model/evidence/text.ts";
 import { type Flaw, flawOfProofs } from "../../nodes/logos/assumptions/try-all.ts";
 import { findProgram, type LogosProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import { readEnvironment } from "../../plan/environment.ts";
@@ -27,8 +28,10 @@ async function withOwnFiles({ path }: LogosProgram, env: CliContext["env"]): Pro
 /** Starts nodes of a new test copy. Returns how they fail, or null if they work as well as the original's. */
 export async function flawOfCopy(original: LogosProgram, copy: string, env: CliContext["env"]): Promise<string | null> {
   const flaw = await findFlaw({ ...original, path: copy }, "a new test copy", env);
+  if (!flaw) return null;
   // A bug of the build shows in its copy too. The runs must find that bug, so it is no reason to refuse dev proofs.
-  if (!flaw || flaw.name === (await findFlaw(original, "the unchanged executable", env))?.name) return null;
+  const own = await findFlaw(original, "the unchanged executable", env);
+  if (own?.name === flaw.name && fingerprint(own.how) === fingerprint(flaw.how)) return null;
   return `it breaks the assumption "${flaw.name}": ${flaw.how}`;
 }
 

@@ -58,7 +58,10 @@ export type Outcome = v.InferOutput<typeof OutcomeSchema>;
 
 /** Keeps one entry of each name. */
 export function distinct(entries: readonly Entry[]): Entry[] {
-  const rankOf = ({ state, isWeak }: Entry) => STATES.indexOf(isWeak ? "open lead" : state);
+  // A bug that keeps repeating in one shard's scenario needs its runs, whatever other scenarios have shown.
+  const isPending = ({ state, counts }: Entry) => state === "undecided" && counts && counts.hits > 0 && !isRare(counts);
+  const rankOf = (entry: Entry) =>
+    isPending(entry) ? STATES.indexOf("new") + 1 / 2 : STATES.indexOf(entry.isWeak ? "open lead" : entry.state);
   // A symptom counts as a separate bug if any shard has seen it alone.
   const isSymptom = ({ symptomOf }: Entry) => Number(symptomOf !== undefined);
   const sorted = entries.toSorted((a, b) => rankOf(a) - rankOf(b) || isSymptom(a) - isSymptom(b));

@@ -9,7 +9,6 @@ import type { Failure } from "../triage/failure.ts";
 import { roleOf } from "../triage/identity.ts";
 import {
   findingOf,
-  hasManyCauses,
   isAccepted,
   isFault,
   nameOf,
@@ -196,7 +195,6 @@ export class Questions {
     const mayBeWay = roleOf(observation.failure) !== "crash" || (isUpgrade && comesWhileLoading(trial, observation));
     if (mayBeWay && this.compatibility?.speaksFor(scenario, trial)) return true;
     if (!isUpgrade && this.#isPartOfSplit(scenario, trial, observation)) return true;
-    if (!hasManyCauses(observation)) return this.seen.by.new.has(observation);
     const state = this.#observations.get(observationKey("new", observation))?.state;
     return state === "new" || state === "undecided";
   }

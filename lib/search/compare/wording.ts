@@ -243,6 +243,8 @@ export class Wording {
   #comesAlike(newStem: string, oldStem: string): boolean {
     const ofOld = this.#old.momentsOf(oldStem, 0);
     const usual = this.#new.momentsOf(newStem, 1 / 2);
-    return usual.every((moment) => ofOld.includes(moment));
+    const all = this.#new.momentsOf(newStem, 0);
+    const isOld = (moment: Moment) => ofOld.includes(moment);
+    return usual.every(isOld) && (all.length === 0 || all.some(isOld));
   }
 }

@@ -89,9 +89,10 @@ test("the other symptoms of a bug are counted in the terminal, and named on the 
 test("a symptom gets its own verdict if its bug doesn't fail the comparison", () => {
   const own = outcomeWith([finding(1), TIP]);
   assert.equal(comparedVerdict({ ...own, accept: ["finding 1"] }).verdict, "inconclusive");
-  assert.equal(
-    comparedVerdict(joinOutcomes([own, { ...outcomeWith([]), oldFaults: ["finding 1"] }])).verdict,
-    "inconclusive",
+  const rare = outcomeWith([finding(1, { state: "undecided", counts: { hits: 0, repeats: 8, controls: 8 } }), TIP]);
+  assert.match(
+    comparedVerdict(joinOutcomes([rare, { ...outcomeWith([]), oldFaults: ["finding 1"] }])).why,
+    /1 undecided: value GET \/info tip; 1 in both/,
   );
 });
 

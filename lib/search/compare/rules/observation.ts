@@ -154,7 +154,9 @@ export class ObservationQuestion implements Question {
     if (this.#cases.some(({ scenario }) => scenario.id === found.scenario.id)) return;
     this.#scenarios++;
     if (this.#isPerScenario && this.#sharedCases >= this.#enoughShared) return;
-    if ((this.#isPerScenario && hasManyCauses(this.observation)) || this.#hasRoomFor(found)) this.#cases.push(found);
+    // Any scenario may be the one in which only this build fails, so keep them all until one has proved that.
+    const mayMatter = this.#isPerScenario && (hasManyCauses(this.observation) || this.state !== "new");
+    if (mayMatter || this.#hasRoomFor(found)) this.#cases.push(found);
   }
 
   /**
@@ -162,12 +164,9 @@ export class ObservationQuestion implements Question {
    * count towards the limit, because their results say nothing about other scenarios.
    */
   #hasRoomFor(found: Case): boolean {
-    const isOld = this.#background.seen.has("old", this.observation);
     const isSpent = (one: CountedCase) =>
-      one.isShared ||
-      this.#isExplained(one) ||
-      (this.observation.lead ? one.repeats > 0 && one.hits === 0 : isOld && isRare(one));
-    const isOpen = this.mayFail && (!isOld || this.#isPerScenario) && !this.isReworded;
+      one.isShared || this.#isExplained(one) || (this.observation.lead && one.repeats > 0 && one.hits === 0);
+    const isOpen = this.mayFail && !this.#background.seen.has("old", this.observation) && !this.isReworded;
     const cases = isOpen ? this.#counted.filter((one) => !isSpent(one)) : this.#cases;
     const general = cases.filter(({ scenario }) => !isSaved(scenario));
     return general.length < MAX_CASES || general.every(({ seconds }) => found.seconds < seconds);
@@ -367,10 +366,15 @@ export class ObservationQuestion implements Question {
     if (this.#isFrequent || (!observation.failure && this.#mayHaveGrown)) return true;
     // Healthy nodes show many rare anomalies, so an anomaly must repeat before it affects the verdict.
     if (observation.lead) return isUneven(one) && isPromising(one);
-    // Even a bug that is presumed to be old counts if only the new build repeats it. The presumption can be wrong,
+    // A known bug that is presumed to be old counts if only the new build repeats it. The presumption can be wrong,
     // because a fix may not change the version number, and a saved scenario has its own settings.
-    if (seen.isPresumedOld(observation)) return isUneven(one);
-    return !isRare(one) || !(seen.has("old", observation) || this.#isOfOldNode(one));
+    if (!observation.failure && seen.isPresumedOld(observation)) return isUneven(one) && !isRare(one);
+    return !isRare(one) || !(this.#mayBeOld || this.#isOfOldNode(one));
+  }
+
+  get #mayBeOld(): boolean {
+    const { seen } = this.#background;
+    return seen.has("old", this.observation) || seen.isPresumedOld(this.observation);
   }
 
   /** Returns true if only one run has shown the observation, and only on a node of the old build. */
@@ -432,7 +436,7 @@ export class ObservationQuestion implements Question {
     const isOtherBlind = controls === 0 && tries.other - shared >= (isDecisive ? MAX_BLIND : 1);
     const isOwnBlind = repeats === 0 && tries.own >= MAX_BLIND;
     // Only repeats can show that the new build hasn't made this failure frequent, so start them all at once.
-    const mayBeRare = hits === 0 && (controls > 0 || isOtherBlind) && this.#background.seen.has("old", observation);
+    const mayBeRare = hits === 0 && (controls > 0 || isOtherBlind) && this.#mayBeOld;
     const lacksRepeats = repeats < QUIET_REPEATS && tries.own - repeats < MAX_BLIND;
     if (isDecisive && lacksRepeats && (mayBeRare || this.#isOfOldNode(one)))
       return { own: tries.own + QUIET_REPEATS - repeats, other: 0 };

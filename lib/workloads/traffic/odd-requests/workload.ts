@@ -45,6 +45,8 @@ export class OddRequestsWorkload implements Workload {
   readonly #held: Numbered[] = [];
   #forkDigest: string | undefined;
   #drawn = 0;
+  /** The number of payments that await their answers. */
+  #paying = 0;
 
   constructor(name: string, options: OddRequestsOptions) {
     this.name = name;
@@ -199,6 +201,7 @@ export class OddRequestsWorkload implements Workload {
     const { method, path, body, field, oddity, isMalformed } = request;
     const sentAt = clock.now();
     this.#outcomes.begin(n, action);
+    if (route.spendsNote) this.#paying++;
     const answer = await answerTo(node, { method, path, body }, signal);
     const after = await tipOf(node, signal);
     events.emit("request.answered", {
@@ -217,8 +220,9 @@ export class OddRequestsWorkload implements Workload {
       ...(answer.status === route.refusesWith && { isRefusal: true }),
       isUpAfter: after !== null,
       ...(after && after.tip !== tip && { asTipMoved: true }),
-      ...(route.spendsNote && hasFreeNote(ctx) && { hasFreeNote: true }),
+      ...(route.spendsNote && this.#paying <= freeNotes(ctx) && { hasFreeNote: true }),
     });
+    if (route.spendsNote) this.#paying--;
     this.#outcomes.end(ctx, n, answer.status === null ? "unknown" : answer.status < 400 ? "done" : "refused");
   }
 }
@@ -232,16 +236,15 @@ interface Prepared {
   readonly request: OddRequest | undefined;
 }
 
-/** Returns true if the requests so far can't have spent or reserved all notes of the workload's wallet. */
-function hasFreeNote({ nodeKind, plan, recorded }: RunContext): boolean {
+/** Counts the notes of the workload's wallet that the answered requests can't have spent or reserved. */
+function freeNotes({ nodeKind, plan, recorded }: RunContext): number {
   // The run that made a snapshot may have used the wallet.
-  if (!recorded || plan.snapshot) return false;
+  if (!recorded || plan.snapshot) return 0;
   const spending = nodeKind.chain?.routes?.().flatMap((route) => (route.spendsNote ? routeName(route) : []));
   const taken = recorded
     .filter((event) => event.type === "request.answered")
     .filter(({ route, status }) => spending?.includes(route) && (status === null || status < 400 || status >= 500));
-  // Each other node may be in the middle of a payment.
-  return taken.length + plan.topology.nodes.length <= REQUEST_WALLET.notes.length;
+  return REQUEST_WALLET.notes.length - taken.length;
 }
 
 /** Sends a request, and returns true if it crashed the node. A crashed node is started again. */

@@ -156,6 +156,7 @@ test("a bug that another shard saw on the old build is old only if this shard's 
   };
   assert.equal(verdictWith("undecided", 0, 8), "passed");
   assert.equal(verdictWith("undecided", 0, 3), "inconclusive");
+  assert.equal(verdictWith("undecided", 3, 3, [{ state: "in both", name: "finding a" }]), "inconclusive");
   assert.equal(verdictWith("new", 4, 4), "failed");
   assert.equal(verdictWith("new", 4, 4, [{ state: "in both", name: "finding a" }]), "failed");
 });

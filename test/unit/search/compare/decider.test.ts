@@ -311,3 +311,20 @@ test("a bug that every trial shows doesn't hide a delay or an error that only on
   });
   assert.deepEqual(listed(outcome, "new").map(String).sort(), [NAMES.delay, NAMES.rule, NAMES.error]);
 });
+
+test("a failure of both builds in one trial doesn't excuse the same failure in trials that the old build passes", async () => {
+  const { outcome } = await compared(({ scenario, side }) =>
+    scenario === "1" || (Number(scenario) && side !== "old") ? ["rule"] : [],
+  );
+  assert.deepEqual(listed(outcome, "new"), [[NAMES.rule]]);
+});
+
+test("many trials with a rare old failure don't crowd out a trial in which the new build always has it", async () => {
+  const tried = new Set<string>();
+  const script: Script = ({ scenario, side }) => {
+    if (scenario === "1") return side === "new" ? [] : ["rule"];
+    if (scenario === "9") return side === "mixed" ? ["rule"] : [];
+    return Number(scenario) && tried.size < tried.add(scenario).size ? ["rule"] : [];
+  };
+  assert.deepEqual(listed((await compared(script, { trials: 9 })).outcome, "new"), [[NAMES.rule]]);
+});

@@ -747,3 +747,7 @@ test("a bug that is equally frequent in both builds nearly always ends as a bug 
     assert.ok(share > 0.9, `${share} at the rate ${rate}`);
   }
 });
+
+test("a failure that the old build has shown only in a saved scenario needs as many quiet repeats as any other", () => {
+  assert.deepEqual(decided(clean, bug, { isPresumedOld: true }), { state: "in both", runs: 9 });
+});

@@ -308,3 +308,14 @@ test("the new build's panic counts as a rewording of the old build's panic only 
   }))
     assert.equal(excused, false, why);
 });
+
+test("an error that comes at changing moments is no rewording of an error that comes at none of them", () => {
+  const runs = (["calm", "fault"] as const).map((moment) => {
+    const errors = [
+      { ...old("cold"), moments: ["stop"] },
+      { ...mine("corrupt"), moments: [moment] },
+    ];
+    return ["mixed", runWith({ errors })] as const;
+  });
+  assert.equal(questionOn(logging("corrupt"), runs).question.isReworded, false);
+});
