@@ -42,7 +42,7 @@ test("the title of a differing list counts its items, and quotes no JSON", () =>
 test("two nodes may have different totals to claim, but must agree on the reward for one voucher", () => {
   const route = LOGOS_SAMPLES.find(({ path }) => path === "/leader/claim/vouchers");
   const claimable = (count: number, reward: number) =>
-    answer({ vouchers: Array(count).fill({}), reward_amount: reward, total_claimable: count * reward });
+    answer({ vouchers: Array(count).fill("00"), reward_amount: reward, total_claimable: count * reward });
   assert.deepEqual(mismatches(claimable(1, 722), claimable(10, 722), route), []);
   assert.deepEqual(mismatches(claimable(1, 722), claimable(1, 700), route), [
     "fails value GET /x reward_amount: 722 | 700",
