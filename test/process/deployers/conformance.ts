@@ -188,6 +188,8 @@ function contract(backend: BackendUnderTest): void {
       assert.equal((await cluster.observe("validator-0")).alive, false);
       return took;
     });
+    const stop = run.events.find((event) => event.type === "node.stopped");
+    assert.deepEqual([stop?.outcome, stop?.wasServing], ["killed", true]);
   });
 
   it("the backend reports a node's crash as an unexpected exit", async () => {

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { transformSync } from "esbuild";
 import { CodedError } from "../../../../lib/core/errors.ts";
 import type { Binding } from "../../../../lib/model/backend/binding.ts";
-import type { Genesis } from "../../../../lib/model/chain/types.ts";
-import type { NodeClient, Transport } from "../../../../lib/model/node/node-client.ts";
+import type { ChainInfo, Genesis } from "../../../../lib/model/chain/types.ts";
+import type { CallOptions, NodeClient, Transport } from "../../../../lib/model/node/node-client.ts";
 import type { NodeKind } from "../../../../lib/model/node/node-kind.ts";
 import type { RenderedNode } from "../../../../lib/model/node/node-program.ts";
 import type { StartSettings } from "../../../../lib/model/node/start-settings.ts";
@@ -68,16 +68,11 @@ function render(binding: Binding, node: PlannedNode, settings: StartSettings = {
 }
 
 function connect(_: unknown, transport: Transport): NodeClient {
+  const countStarts = async ({ timeoutMs = 5_000 }: CallOptions = {}) =>
+    Number((await transport.request({ server: "api", method: "GET", path: "/", timeoutMs })).text);
   return {
-    async mempool(options = {}) {
-      const response = await transport.request({
-        server: "api",
-        method: "GET",
-        path: "/",
-        timeoutMs: options.timeoutMs ?? 5_000,
-      });
-      return { pendingItems: Number(response.text), lastItemTimestamp: 0 };
-    },
+    info: async (options) => ({ height: await countStarts(options) }) as ChainInfo,
+    mempool: async (options) => ({ pendingItems: await countStarts(options), lastItemTimestamp: 0 }),
     close: () => transport.close(),
   } as Partial<NodeClient> as NodeClient;
 }
