@@ -23,10 +23,10 @@ export default scenario("fragment")
   .withRunDuration("30m").build();
 `;
 
-/** Resolves the relative imports in the recipe for a new check. */
+/** Resolves the relative imports in the recipes for a new check and its rules. */
 const amongChecks = (code: string) =>
   code.replace(
-    /"\.\/(kind|judging\/violations)\.ts"/g,
+    /"(\.\/kind|\.\/judging\/violations|\.\.\/model\/rule)\.ts"/g,
     `"${join(import.meta.dirname, "../../../lib/expectations")}/$1.ts"`,
   );
 
@@ -37,8 +37,11 @@ test("all TypeScript in README and docs compiles", MAIN_PATH, async (t) => {
     writeFileSync(join(folder, name), text);
     places.set(name, at);
   };
-  for (const [i, { at, text }] of [...wholeScenarios(), ...modules()].entries())
-    write(`code-${i}.ts`, at, amongChecks(text));
+  for (const [i, { at, text }] of [...wholeScenarios(), ...modules()].entries()) {
+    // The recipe for a check imports the one for its rules.
+    const name = text.includes("export const LOW_FINAL_BLOCK_RULES") ? "low-final-block.rules.ts" : `code-${i}.ts`;
+    write(name, at, amongChecks(text));
+  }
   for (const [i, { at, text }] of fragments().entries()) write(`fragment-${i}.ts`, at, around(text));
   assert.ok(places.size > 10, `only ${places.size} pieces of code were found`);
   const { stdout, status } = await typeCheck(folder);
