@@ -30,7 +30,8 @@ const slow = task("slow", {
   outputs: { never: "made/never" },
   run: async ({ $, out, progress }) => {
     progress("resting");
-    await $\`echo half > \${out["never"]}; : > started; sleep 60\`;
+    // The program that rests writes the file, because bash ignores a SIGQUIT that comes before the program's start.
+    await $\`echo half > \${out["never"]}; ${process.execPath} -e 'fs.writeFileSync("started", ""); setTimeout(() => {}, 60000)'\`;
   },
 });
 const base = (name: string) =>
@@ -115,7 +116,7 @@ test("the runner passes Ctrl-\\\\ on to the command of a scenario's task", async
   const { child, finished } = startProgram(t, ["a.scenario.ts#resting"], { cwd });
   await until("the command to begin", () => existsSync(join(cwd, "started")));
   child.kill("SIGQUIT");
-  assert.match((await finished).stdout, /sleep 60 was killed by SIGQUIT/);
+  assert.match((await finished).stdout, /task slow: echo half .* was killed by SIGQUIT/);
 });
 
 test("the runner ends the run cleanly on Ctrl-C during a task", async (t) => {
