@@ -88,9 +88,10 @@ export class Decider {
     return getOrMake(this.#rulings, question, () => question.rule());
   }
 
-  /** True if the runs so far prove a new bug that isn't accepted. */
+  /** True if the runs so far prove a new bug that isn't accepted, and that needs no further run. */
   get hasFailed(): boolean {
-    this.#hasFailed ??= this.questions.some((one) => this.rulingOf(one).state === "new" && !this.#isAccepted(one));
+    const isProved = ({ state, next }: Ruling) => state === "new" && !next;
+    this.#hasFailed ??= this.questions.some((one) => isProved(this.rulingOf(one)) && !this.#isAccepted(one));
     return this.#hasFailed;
   }
 

@@ -67,7 +67,9 @@ export class Questions {
     this.#table = queue.table;
     const isExplained: Background["isExplained"] = (scenario, trial, observation) =>
       this.#isExplained(scenario, trial, observation);
-    this.#background = { table: queue.table, sample: this.sample, seen, smaller, isExplained };
+    const sparesOldNodes = (observation: Observation) =>
+      this.#observations.get(observationKey("mixed", observation))?.sparesOldNodes === true;
+    this.#background = { table: queue.table, sample: this.sample, seen, smaller, isExplained, sparesOldNodes };
   }
 
   get observations(): readonly ObservationQuestion[] {

@@ -5,7 +5,8 @@
  *    lead or an answer, any run of the other build is enough, unless most runs of this side show it.
  * 2. So the other build runs the scenario once or twice, which decides most questions.
  * 3. Then both sides repeat the scenario, or a smaller one with the same failure, until the counts are beyond chance.
- *    The first trials can prove a frequent bug without any repeat.
+ *    The first trials can prove a frequent bug without any repeat. A bug that old nodes lack on the same chain is new
+ *    after two repeats, and gets its other repeats when no doubt is more urgent.
  * 4. Until then a bug is undecided. But a lead is only open unless it repeats, and a bug that the old build is
  *    presumed to have is old unless it repeats on the new build alone.
  * 5. A bug whose repeats show that it is rare stays undecided, unless the old build or one of its nodes had it
@@ -58,6 +59,8 @@ export interface Background {
   smaller(found: Case, failure: Failure): readonly Scenario[];
   /** Returns true if another entry of the result already reports this observation from a network with both builds. */
   isExplained(scenario: Scenario, trial: Trial, observation: Observation): boolean;
+  /** Returns true if networks with both builds have shown this failure, and only on nodes of the new build. */
+  sparesOldNodes(observation: Observation): boolean;
 }
 
 /** A scenario that showed the observation, with the counts of its runs on both builds. */
@@ -86,10 +89,8 @@ const MISSED_REPEATS = 3;
  */
 const MAX_CASES = 4;
 
-/**
- * If the builds fork in a network without faults, this many repeats and as many runs of the old build prove the bug.
- */
-const SPLIT_RUNS = 2;
+/** A failure that chance seldom causes is new after this many repeats, and as many runs of the old build. */
+const FEW_RUNS = 2;
 
 /**
  * Returns the key of the question about an observation. Panics whose message has many possible causes get a separate
@@ -105,6 +106,7 @@ const WHERE: Readonly<Record<Side, string>> = { new: "", old: " of the old build
 
 /** Returns true if the observation has repeated on its build, and the other build has had a run without it. */
 const isUneven = ({ hits, controls }: Counts) => hits > 0 && controls > 0;
+const hasFewRuns = ({ hits, controls }: Counts) => Math.min(hits, controls) >= FEW_RUNS;
 const isPromising = ({ hits, repeats }: Counts) => 2 * hits >= repeats;
 
 /** Returns true if the old build has shown a bug about as often in these scenarios. Their first runs count too. */
@@ -191,6 +193,7 @@ export class ObservationQuestion implements Question {
       if (!isFault(observation)) return { state: this.#isNewServerError(best) ? "new" : "differs" };
       return { state: side === "old" ? "fixed" : "new" };
     }
+    if (this.#isSteadyOnNewNodes(best) && hasFewRuns(best)) return { state: "new", next: this.#lastRuns(best) };
     const next = this.#nextRound(open);
     if (open.some((one) => this.#isDecisive(one))) return { state: "undecided", next };
     if (mayFail) return { state: observation.lead ? "open lead" : "in both", next };
@@ -354,8 +357,21 @@ export class ObservationQuestion implements Question {
     return isSplit && first.run?.coverage.faults.length === 0 && hits === repeats;
   }
 
+  /** Returns true for a crash or a broken rule that every repeat has shown, and that old nodes lack on the same chain. */
+  #isSteadyOnNewNodes({ hits, repeats, shared }: CountedCase): boolean {
+    const { observation } = this;
+    const isSteady = hits === repeats && shared === 0 && !this.#mayBeOld && !hasManyCauses(observation);
+    return this.side !== "old" && isSteady && this.#background.sparesOldNodes(observation);
+  }
+
+  /** Returns the runs that rule out chance for a bug that counts as new after few runs. Open doubts go first. */
+  #lastRuns(one: CountedCase): Round | undefined {
+    const round = this.#nextRound([one]);
+    return round && { ...round, purpose: "difference" };
+  }
+
   #proves(one: CountedCase): boolean {
-    return isBeyondChance(one) || (this.#isSteadySplit(one) && Math.min(one.hits, one.controls) >= SPLIT_RUNS);
+    return isBeyondChance(one) || (this.#isSteadySplit(one) && hasFewRuns(one));
   }
 
   /** Returns true if the verdict depends on a case. */
@@ -445,7 +461,8 @@ export class ObservationQuestion implements Question {
     // Start with one run of the other build, which usually shows whether it has the observation too.
     if (controls === 0) return { own: 0, other: tries.other + 1 };
     const fewest = Math.min(tries.own, tries.other);
-    if (this.#isSteadySplit(one) && fewest < SPLIT_RUNS) return { own: SPLIT_RUNS, other: SPLIT_RUNS };
+    if (fewest < FEW_RUNS && (this.#isSteadySplit(one) || this.#isSteadyOnNewNodes(one)))
+      return { own: FEW_RUNS, other: FEW_RUNS };
     // A single repeat usually decides the matter, so start with one. Skip this step for a crash or a rule violation,
     // which is more likely to repeat than a delay. That also holds after an upgrade, because such a failure doesn't
     // depend on two builds interacting.
@@ -500,13 +517,23 @@ export class ObservationQuestion implements Question {
 
   /** True if a mixed network has shown something that neither its new nodes nor the new build alone have shown. */
   get isUnseenOnNew(): boolean {
-    const hitsNewNode = ({ failures, run }: Trial) =>
+    if (this.side !== "mixed" || this.#background.seen.has("new", this.observation)) return false;
+    return !this.#failingBuilds.has("new");
+  }
+
+  /** True if the first run of each case has the failure only on nodes of the new build. */
+  get sparesOldNodes(): boolean {
+    return this.#failingBuilds.has("new") && !this.#failingBuilds.has("old");
+  }
+
+  /** The builds of the nodes that have the failure in the first run of each case. An unnamed node may be old. */
+  get #failingBuilds(): Set<"old" | "new"> {
+    const buildsIn = ({ failures, run }: Trial) =>
       failures
         .filter((one) => nameOf(findingOf(one)) === this.name)
         .flatMap(({ trace }) => [trace?.node ?? "", ...(trace?.otherNodes ?? [])])
-        .some((node) => run?.observed?.newNodes.includes(node));
-    if (this.side !== "mixed" || this.#background.seen.has("new", this.observation)) return false;
-    return !this.#cases.some(({ first }) => hitsNewNode(first));
+        .map((node) => (run?.observed?.newNodes.includes(node) ? "new" : "old"));
+    return new Set(this.#cases.flatMap(({ first }) => buildsIn(first)));
   }
 
   describe(): Description {

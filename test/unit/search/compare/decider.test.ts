@@ -328,3 +328,31 @@ test("many trials with a rare old failure don't crowd out a trial in which the n
   };
   assert.deepEqual(listed((await compared(script, { trials: 9 })).outcome, "new"), [[NAMES.rule]]);
 });
+
+/** In a mixed network, only the node with the new build breaks the rule. */
+const ON_NEW_NODE: Traces = { rule: { node: "b" } };
+
+/** Returns the number of reruns after which a comparison that ends there has confirmed the broken rule. */
+async function rerunsToConfirm(traces: Traces): Promise<number> {
+  for (let maxRuns = 1; ; maxRuns++) {
+    const { outcome, runs } = await compared(steady(["rule"]), { maxRuns, traces });
+    if (listed(outcome, "new").length > 0) return runs.filter(({ scenario }) => scenario === "2").length - 1;
+  }
+}
+
+test("a rule that old nodes keep on the same chain takes five reruns to confirm, and any other rule takes nine", async () => {
+  assert.equal(await rerunsToConfirm(ON_NEW_NODE), 5);
+  assert.equal(await rerunsToConfirm({ rule: { node: "b", otherNodes: ["a"] } }), 9);
+  assert.equal(await rerunsToConfirm({ rule: { node: "a" } }), 9);
+});
+
+test("a bug that few reruns have confirmed gets the usual number after the first round, which can show that it is old", async () => {
+  const { runs } = await compared(steady(["rule"]), { traces: ON_NEW_NODE });
+  const afterRound = runs.slice(runs.findLastIndex(({ purpose }) => purpose === "trial") + 1);
+  assert.deepEqual(afterRound.map(({ side }) => side).sort(), ["new", "new", "old", "old"]);
+
+  let controls = 0;
+  const late: Script = ({ scenario, side }) => (scenario === "2" && (side !== "old" || ++controls > 2) ? ["rule"] : []);
+  const { outcome } = await compared(late, { traces: ON_NEW_NODE });
+  assert.deepEqual([listed(outcome, "new"), listed(outcome, "in both")], [[], [[NAMES.rule]]]);
+});

@@ -72,6 +72,7 @@ function asking(showing: () => Trial, { side = "new" as Side, isPresumedOld = fa
     seen,
     smaller: () => [],
     isExplained: () => false,
+    sparesOldNodes: () => false,
   });
   const see = (number: number, first = showing()) => {
     const found = {

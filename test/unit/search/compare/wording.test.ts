@@ -45,6 +45,7 @@ function questionOn(observation: Observation, runs: readonly (readonly [Side, Tr
     seen,
     smaller: () => [],
     isExplained: () => false,
+    sparesOldNodes: () => false,
   });
   question.add({ scenario, first, seconds: 1 });
   return { question, seen };
