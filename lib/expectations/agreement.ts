@@ -32,11 +32,13 @@ import {
   sufficientSecurityParam,
 } from "../model/evidence/judgement/natural-conflict.ts";
 import { ownSplit } from "../model/evidence/judgement/own-split.ts";
+import type { Span } from "../model/evidence/span.ts";
 import { atTime, counted, few, names } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { hasOwnPace } from "../model/node/node-kind.ts";
 import { fullOccupancy, stakeOf } from "../model/stake.ts";
 import { hasSteps } from "../model/steps.ts";
+import type { Violation } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
@@ -44,6 +46,7 @@ import { chance, metric } from "../plan/shown.ts";
 import { AGREEMENT_RULES } from "./agreement.rules.ts";
 import { inWindow, listed, notJudged, undecided } from "./judging/judgements.ts";
 import { lateIn, violation } from "./judging/lateness.ts";
+import { withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 
 /**
@@ -63,7 +66,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
   comes: "always",
   needsChain: true,
   dependsOnPace: true,
-  traits: ["seesSymptoms", "stopsAtViolation"],
+  traits: ["seesSymptoms"],
 
   planning: {
     describe: (_options, plan, forecast) => [
@@ -97,80 +100,75 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     },
   },
 
-  judge: inWindow((evidence, window) => {
-    const { blocks } = foldChain(evidence.events, window.closedSeq);
-    const { chains } = foldFinality(evidence.events, window.closedSeq);
-    const nodes = new Set(chains.filter((chain) => chain.blocks.size > 0).map(({ node }) => node));
-    const heights = finalHeights(chains);
-    const natural = naturalConflictOf(evidence, window);
-    const figures = {
-      naturalConflict: Number(natural.toPrecision(2)),
-      nodes: nodes.size,
-      highestFinal: Math.max(0, ...heights),
-      lowestFinal: heights.length === 0 ? 0 : Math.min(...heights),
-    };
-    const conflicts = groupsEver(evidence.events, evidence.plan)
-      .flatMap((group) => divergencesIn(chains.filter(({ node }) => group.some(({ name }) => name === node))))
-      .map((divergence) => {
-        const span = conflictSpan(evidence.events, blocks, divergence);
-        const reverter = reverterIn(divergence, evidence.events);
-        const cause = reverter === undefined ? ownSplit(evidence, blocks, divergence, span) : null;
-        return { divergence, span, reverter, cause };
-      });
-    // Prefer a conflict with no known cause, so that a fork which the scenario caused on purpose doesn't hide it.
-    const conflict = conflicts.find(({ cause }) => cause === null) ?? conflicts[0];
-    if (conflict) {
-      const { divergence, span, reverter, cause } = conflict;
-      const findings = divergence.blocks.map((block) => {
-        const seen = blocks.get(block.id);
-        const when = seen ? ` in slot ${seen.slot}, first seen on ${seen.node} ${atTime(seen.t)},` : "";
-        return `block ${block.id}${when} is final at height ${divergence.height} for ${names(block.nodes)}`;
-      });
-      const held = divergence.blocks.map((block) => `${block.id.slice(0, 8)} on ${names(block.nodes)}`);
-      const text = `nodes differ at or below their LIB, first at height ${divergence.height}: ${held.join(", ")}`;
-      if (cause !== null) {
-        const sides = divergence.blocks.map((block) => few(block.nodes)).join(" | ");
-        const why = `${cause} outlasted finality and split the chain for good (${sides}), so no node is to blame`;
-        const advice = `heal before each side has made ${evidence.plan.consensus.k} blocks, pause one side, or raise securityParam`;
-        return { ...undecided(why), figures: { ...figures, firstConflict: divergence.height }, findings: [advice] };
-      }
-      return {
-        outcome: "failed",
-        summary: `${text}; in a healthy network this happens with probability ${natural.toExponential(1)}`,
-        // A slow machine can excuse a conflict, because late blocks can fork healthy nodes. It never excuses reverting
-        // a final block.
-        violations: [
-          reverter === undefined
-            ? violation("final-blocks-conflict", text, lateIn(span))
-            : violation("final-block-reverted", text, { node: reverter, atMs: span.to }),
-        ],
-        figures: { ...figures, firstConflict: divergence.height },
-        limits: { conflicts: 0 },
-        findings: listed(findings),
+  judge: withViolations(
+    inWindow((evidence, window) => {
+      const { blocks } = foldChain(evidence.events, window.closedSeq);
+      const { chains } = foldFinality(evidence.events, window.closedSeq);
+      const nodes = new Set(chains.filter((chain) => chain.blocks.size > 0).map(({ node }) => node));
+      const heights = finalHeights(chains);
+      const natural = naturalConflictOf(evidence, window);
+      const figures = {
+        naturalConflict: Number(natural.toPrecision(2)),
+        nodes: nodes.size,
+        highestFinal: Math.max(0, ...heights),
+        lowestFinal: heights.length === 0 ? 0 : Math.min(...heights),
       };
-    }
-    const { topology, consensus } = evidence.plan;
-    if (nodes.size < Math.min(2, topology.nodes.length)) {
-      const why = `final blocks were seen on ${nodes.size} of ${counted(topology.nodes.length, "node")}, so there is nothing to compare; finality takes ${consensus.k} blocks`;
-      // With steps, having nothing to compare doesn't make the run inconclusive: steps wait for finality if they need
-      // it.
-      return hasSteps(evidence.plan) ? notJudged(why, figures) : { ...undecided(why), figures };
-    }
-    const reach = reachText(chains, nodes);
-    const silent = silentAtEnd(evidence, window);
-    if (silent.length > 0) {
-      const why = `${names(silent.map(({ node }) => node))} no longer answered at the end, so some final blocks are unknown; those seen on ${counted(nodes.size, "node")} agree up to ${reach}`;
-      const findings = silent.map(
-        (one) => `${one.node} has not answered since ${formatDuration(one.noticedAt)}: ${one.why}`,
-      );
-      return { ...undecided(why), figures, findings };
-    }
-    const summary =
-      nodes.size === 1
-        ? `the final blocks of the only node form one chain, up to ${reach}`
-        : `${nodes.size} nodes agree on every final block, up to ${reach}`;
-    return { outcome: "passed", summary, figures, limits: { conflicts: 0 }, findings: [] };
-  }),
+      const conflicts = groupsEver(evidence.events, evidence.plan)
+        .flatMap((group) => divergencesIn(chains.filter(({ node }) => group.some(({ name }) => name === node))))
+        .map((divergence) => {
+          const span = conflictSpan(evidence.events, blocks, divergence);
+          const reverter = reverterIn(divergence, evidence.events);
+          const cause = reverter === undefined ? ownSplit(evidence, blocks, divergence, span) : null;
+          return { divergence, span, reverter, cause };
+        });
+      // Prefer a conflict with no known cause, so that a fork which the scenario caused on purpose doesn't hide it.
+      const conflict =
+        conflicts.find((one) => one.cause === null && evidence.fails(violationOf(one))) ??
+        conflicts.find(({ cause }) => cause !== null);
+      if (conflict) {
+        const { divergence, cause } = conflict;
+        const findings = divergence.blocks.map((block) => {
+          const seen = blocks.get(block.id);
+          const when = seen ? ` in slot ${seen.slot}, first seen on ${seen.node} ${atTime(seen.t)},` : "";
+          return `block ${block.id}${when} is final at height ${divergence.height} for ${names(block.nodes)}`;
+        });
+        if (cause !== null) {
+          const sides = divergence.blocks.map((block) => few(block.nodes)).join(" | ");
+          const why = `${cause} outlasted finality and split the chain for good (${sides}), so no node is to blame`;
+          const advice = `heal before each side has made ${evidence.plan.consensus.k} blocks, pause one side, or raise securityParam`;
+          return { ...undecided(why), figures: { ...figures, firstConflict: divergence.height }, findings: [advice] };
+        }
+        return {
+          outcome: "failed",
+          summary: `${violationOf(conflict).text}; in a healthy network this happens with probability ${natural.toExponential(1)}`,
+          figures: { ...figures, firstConflict: divergence.height },
+          limits: { conflicts: 0 },
+          findings: listed(findings),
+        };
+      }
+      const { topology, consensus } = evidence.plan;
+      if (nodes.size < Math.min(2, topology.nodes.length)) {
+        const why = `final blocks were seen on ${nodes.size} of ${counted(topology.nodes.length, "node")}, so there is nothing to compare; finality takes ${consensus.k} blocks`;
+        // With steps, having nothing to compare doesn't make the run inconclusive: steps wait for finality if they need
+        // it.
+        return hasSteps(evidence.plan) ? notJudged(why, figures) : { ...undecided(why), figures };
+      }
+      const reach = reachText(chains, nodes);
+      const silent = silentAtEnd(evidence, window);
+      if (silent.length > 0) {
+        const why = `${names(silent.map(({ node }) => node))} no longer answered at the end, so some final blocks are unknown; those seen on ${counted(nodes.size, "node")} agree up to ${reach}`;
+        const findings = silent.map(
+          (one) => `${one.node} has not answered since ${formatDuration(one.noticedAt)}: ${one.why}`,
+        );
+        return { ...undecided(why), figures, findings };
+      }
+      const summary =
+        nodes.size === 1
+          ? `the final blocks of the only node form one chain, up to ${reach}`
+          : `${nodes.size} nodes agree on every final block, up to ${reach}`;
+      return { outcome: "passed", summary, figures, limits: { conflicts: 0 }, findings: [] };
+    }),
+  ),
 
   results: {
     toJudge: "let the run go on until two nodes have final blocks",
@@ -178,6 +176,25 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     topics: ["lost-blocks"],
   },
 };
+
+interface Conflict {
+  readonly divergence: Divergence;
+  readonly span: Span;
+  readonly reverter: string | undefined;
+}
+
+/**
+ * A slow machine can excuse a conflict, because late blocks can fork healthy nodes. It never excuses reverting a final
+ * block.
+ */
+function violationOf({ divergence: { height, blocks }, span, reverter }: Conflict): Violation {
+  const held = blocks.map((block) => `${block.id.slice(0, 8)} on ${names(block.nodes)}`);
+  const text = `nodes differ at or below their LIB, first at height ${height}: ${held.join(", ")}`;
+  if (reverter !== undefined)
+    return violation("final-block-reverted", text, { node: reverter, atMs: span.to }, { height });
+  const [, ...smaller] = blocks.map(({ nodes }) => nodes).sort((a, b) => b.length - a.length);
+  return violation("final-blocks-conflict", text, lateIn(span), { height, nodes: smaller.flat().join(" ") });
+}
 
 /** Returns the first height at which these chains diverge, and then, recursively, the divergences within each side. */
 function divergencesIn(chains: FinalityEvidence["chains"]): readonly Divergence[] {

@@ -6,6 +6,7 @@ import { AGREEMENT_RULES } from "./agreement.rules.ts";
 import { BENCH_RULES } from "./bench.rules.ts";
 import { CHAIN_RULES } from "./chain-rules.rules.ts";
 import { CLEAN_STOP_RULES } from "./clean-stop.rules.ts";
+import { COMPATIBILITY_RULES } from "./compatibility.rules.ts";
 import { CONSERVATION_RULES } from "./conservation.rules.ts";
 import { CONVERGENCE_RULES } from "./convergence.rules.ts";
 import { DATA_AVAILABILITY_RULES } from "./data-availability.rules.ts";
@@ -23,6 +24,7 @@ import { NO_UNEXPECTED_EXIT_RULES } from "./no-unexpected-exit.rules.ts";
 import { ODD_REQUESTS_RULES } from "./odd-requests.rules.ts";
 import { OPERATIONS_RULES } from "./operations.rules.ts";
 import { PROMPTNESS_RULES } from "./promptness.rules.ts";
+import { PROMQL_RULES } from "./promql.rules.ts";
 import { PROPAGATION_RULES } from "./propagation.rules.ts";
 import { RESOURCES_RULES } from "./resources.rules.ts";
 import { STEPS_RULES } from "./steps.rules.ts";
@@ -48,6 +50,7 @@ const RULES = {
   ...BENCH_RULES,
   ...CHAIN_RULES,
   ...CLEAN_STOP_RULES,
+  ...COMPATIBILITY_RULES,
   ...CONSERVATION_RULES,
   ...CONVERGENCE_RULES,
   ...DATA_AVAILABILITY_RULES,
@@ -65,6 +68,7 @@ const RULES = {
   ...ODD_REQUESTS_RULES,
   ...OPERATIONS_RULES,
   ...PROMPTNESS_RULES,
+  ...PROMQL_RULES,
   ...PROPAGATION_RULES,
   ...RESOURCES_RULES,
   ...STEPS_RULES,

@@ -31,18 +31,20 @@ import { unexplainedMs } from "../model/evidence/judgement/excuses.ts";
 import { complaintIn } from "../model/evidence/log-groups.ts";
 import { lastLines } from "../model/evidence/log-quote.ts";
 import { atTime, counted, few, names, seconds } from "../model/evidence/text.ts";
-import type { Evidence } from "../model/expectation.ts";
 import { plainLine } from "../model/logs/log-text.ts";
 import { buildText } from "../model/programs.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { hasSteps } from "../model/steps.ts";
 import { isExpectationThat } from "../model/traits.ts";
-import type { Judgement } from "../model/verdict.ts";
+import type { Judgement, Violation } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import { eventsByType, loadOf } from "./chain-rules/facts.ts";
 import { readLog } from "./chain-rules/observe.ts";
 import { chainRules } from "./chain-rules.ts";
+import { COMPATIBILITY_RULES } from "./compatibility.rules.ts";
 import { inWindow, listed, notJudged, resultWith } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import { foldWipes } from "./judging/wipes.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { restartFinder } from "./transactions/transaction-spread.ts";
@@ -79,6 +81,7 @@ type Options = v.InferOutput<typeof schema>;
 export const compatibility: BuiltInExpectation<typeof schema> = {
   kind: KIND,
   rule: "a node keeps its final blocks when its program changes, and programs accept each other's blocks",
+  rules: COMPATIBILITY_RULES,
   options: schema,
   comes: "with-programs",
   needsChain: true,
@@ -111,7 +114,7 @@ export const compatibility: BuiltInExpectation<typeof schema> = {
     },
   },
 
-  judge: inWindow(judge),
+  judge: withViolations(inWindow(judge)),
 
   results: {
     toJudge: "upgrade a node, or run both programs side by side",
@@ -121,6 +124,8 @@ export const compatibility: BuiltInExpectation<typeof schema> = {
 
 /** Something that a program did wrong, beginning at the time `t`. */
 interface Defect {
+  readonly kind: keyof typeof COMPATIBILITY_RULES;
+  readonly fields: Violation["fields"];
   readonly t: number;
   readonly nodes: readonly string[];
   readonly text: string;
@@ -128,7 +133,7 @@ interface Defect {
   readonly isCertain?: boolean;
 }
 
-function judge(evidence: Evidence, window: Window, options: Options): Judgement {
+function judge(evidence: Judging, window: Window, options: Options): Judgement {
   const { events, plan } = evidence;
   const { minAccepted, maxMissed, rejoinMs } = options;
   const { blocks } = foldChain(events, window.closedSeq);
@@ -136,15 +141,20 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const changes = starts.filter(isChange);
   const exchanges = foldExchanges(evidence, window, { blocks, starts }, rejoinMs);
   const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
+  // The first defect of a change or an exchange usually causes the others, unless a known bug excuses it.
+  const firstFailing = (...found: readonly (Defect | null)[]) =>
+    found.find((one) => one && evidence.fails(violation(one.kind, one.text, { atMs: one.t }, one.fields))) ?? [];
   const defects = [
-    ...changes.flatMap(
-      (change) =>
-        failedStart(change, window) ??
-        discardedChain(change, events) ??
-        lostFinalBlock(change, events, blocks, window) ??
-        [],
+    ...changes.flatMap((change) =>
+      firstFailing(
+        failedStart(change, window),
+        discardedChain(change, events),
+        lostFinalBlock(change, events, blocks, window),
+      ),
     ),
-    ...(diverges ? [] : exchanges.flatMap((one) => refusal(one, maxMissed, events, changes) ?? lateness(one) ?? [])),
+    ...(diverges
+      ? []
+      : exchanges.flatMap((one) => firstFailing(refusal(one, maxMissed, events, changes) ?? lateness(one)))),
   ].sort((a, b) => a.t - b.t);
   const result = resultWith({
     figures: {
@@ -167,6 +177,12 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   return changes.length + exchanges.length === 0 ? notJudged(exchanged, passed.figures) : passed;
 }
 
+const fieldsOf = ({ node, earlier, program }: ProgramChange) => ({
+  node,
+  from: earlier.program.name,
+  to: program.name,
+});
+
 function changeText({ earlier, program, from }: ProgramChange): string {
   return `its change from ${buildText(earlier.program)} to ${buildText(program)} ${atTime(from)}`;
 }
@@ -179,10 +195,18 @@ function failedStart(change: ProgramChange, window: Window): Defect | null {
   const { node, from: t, ended, views } = change;
   if (ended && !ended.expected && ended.cause !== "backend") {
     const text = `${node} ended ${seconds(ended.t - t)} after ${changeText(change)}: ${ended.why}`;
-    return { t, nodes: [node], text, isCertain: true };
+    return {
+      kind: "start-failed",
+      fields: { ...fieldsOf(change), why: ended.why },
+      t,
+      nodes: [node],
+      text,
+      isCertain: true,
+    };
   }
   if (views.length > 0 || !hadTimeToLoad(change, window)) return null;
-  return { t, nodes: [node], text: `${node} never showed its chain after ${changeText(change)}` };
+  const text = `${node} never showed its chain after ${changeText(change)}`;
+  return { kind: "start-failed", fields: { ...fieldsOf(change), why: null }, t, nodes: [node], text };
 }
 
 /** Returns the latest start before a change in which the node showed its chain. */
@@ -220,7 +244,7 @@ function discardedChain(change: ProgramChange, events: readonly RunEvent[]): Def
   const what = final > 0 ? `final block at height ${final}` : counted(stored.height, "block");
   const how = loaded >= final && isAnew ? "no final block" : `a chain of height ${loaded}`;
   const text = `${node} lost its ${what} in ${changeText(change)}: it started with ${how}`;
-  return { t, nodes: [node], text, isCertain: true };
+  return { kind: "chain-discarded", fields: fieldsOf(change), t, nodes: [node], text, isCertain: true };
 }
 
 /** Checks that the node's last final block before the change is in the last chain that the new program showed. */
@@ -235,9 +259,9 @@ function lostFinalBlock(
   const final = before && blocks.get(before.lib);
   if (!final || !after) return null;
   if (foldWipes(events).some((wipe) => wipe.node === node && wipe.to >= before.t && wipe.from <= t)) return null;
-  const lost = (why: string) => {
+  const lost = (why: string): Defect => {
     const text = `${node} lost its final block at height ${final.height} in ${changeText(change)}: ${why}`;
-    return { t, nodes: [node], text };
+    return { kind: "final-block-lost", fields: fieldsOf(change), t, nodes: [node], text };
   };
   if (after.height < final.height) {
     return hadTimeToLoad(change, window) ? lost(`its chain ends at height ${after.height}`) : null;
@@ -274,7 +298,9 @@ function refusal(
   // A busy machine can cause a permanent fork. But it is hardly the cause if the builds never accepted a single block
   // of each other.
   const span = { from: block.t, to: streak.at(-1)?.block.t ?? block.t };
-  return { t: block.t, nodes, text, isCertain: accepted === 0 && unexplainedMs(events, span) > BUSY_MS };
+  const isCertain = accepted === 0 && unexplainedMs(events, span) > BUSY_MS;
+  const fields = { maker: maker.name, taker: taker.name, missed: streak.length, accepted };
+  return { kind: "blocks-missed", fields, t: block.t, nodes, text, isCertain };
 }
 
 /**
@@ -290,7 +316,7 @@ function lateness({ maker, taker, gossip: { timely, late } }: Exchange): Defect 
   const text =
     `${buildText(taker)} doesn't get the blocks of ${buildText(maker)} by gossip: ${late.length} of ${all} with transactions came late or never; ` +
     `first ${few(nodes)} lacked block ${block.block.slice(0, 8)} of ${leader} ${atTime(block.t)}`;
-  return { t: block.t, nodes, text };
+  return { kind: "blocks-late", fields: { maker: maker.name, taker: taker.name }, t: block.t, nodes, text };
 }
 
 function acceptedText({ maker, taker, accepted }: Exchange): string {

@@ -19,13 +19,16 @@ import type { PrometheusAnswer, PrometheusSample } from "../model/prometheus.ts"
 import type { RunContext } from "../model/run-context.ts";
 import { runsIn } from "../model/traits.ts";
 import type { ValidationError } from "../model/validation-error.ts";
-import type { Outcome } from "../model/verdict.ts";
+import type { Outcome, Violation } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import { inWindow, listed, summarise, worstOutcome } from "./judging/judgements.ts";
+import { violation } from "./judging/lateness.ts";
 import { COMPARISONS, keepsTo } from "./judging/limits.ts";
 import { comparisonMargins } from "./judging/margins.ts";
 import { worstValue } from "./judging/threshold.ts";
+import { type Judging, withViolations } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
+import { PROMQL_RULES } from "./promql.rules.ts";
 
 const rule = v.strictObject({
   query: v.pipe(v.string(), v.minLength(1)),
@@ -52,6 +55,7 @@ const MAX_SERIES = 1_000;
 export const promql: BuiltInExpectation<typeof schema> = {
   kind: "promql",
   rule: "results of your Prometheus are within your limits",
+  rules: PROMQL_RULES,
   options: schema,
   comes: "on-request",
   needsChain: false,
@@ -97,31 +101,33 @@ export const promql: BuiltInExpectation<typeof schema> = {
     },
   },
 
-  judge: inWindow(({ events }, window, options) => {
-    const { rules } = options;
-    const answers = events
-      .filter((event) => event.type === "promql.answered")
-      .filter(({ seq }) => seq <= window.closedSeq);
-    const checked = rules.map((one) => ({ ...one, ...check(one, answers, window, options) }));
-    const outcome = worstOutcome(checked);
-    const decisive = checked.filter((one) => one.outcome === outcome);
-    return {
-      ...summarise(
-        outcome,
-        decisive.map((one) => `${ruleText(one)}: ${one.texts[0]}`),
-      ),
-      figures: Object.fromEntries(checked.map(({ query, worst }) => [query, worst])),
-      // A rule that allows an excess for some time has no margin, because its worst value doesn't say how near it came
-      // to failing.
-      limits: Object.fromEntries(
-        checked.map(({ query, op, limit, forMs, outcome: own }) => [
-          `${query} ${op}${forMs > 0 && own !== "failed" ? " (lasting)" : ""}`,
-          limit,
-        ]),
-      ),
-      findings: outcome === "passed" ? [] : listed(decisive.flatMap(({ texts }) => texts)),
-    };
-  }),
+  judge: withViolations(
+    inWindow(({ events, fails }, window, options) => {
+      const { rules } = options;
+      const answers = events
+        .filter((event) => event.type === "promql.answered")
+        .filter(({ seq }) => seq <= window.closedSeq);
+      const checked = rules.map((one) => ({ ...one, ...check(one, answers, window, options, fails) }));
+      const outcome = worstOutcome(checked);
+      const decisive = checked.filter((one) => one.outcome === outcome);
+      return {
+        ...summarise(
+          outcome,
+          decisive.map((one) => `${ruleText(one)}: ${one.texts[0]}`),
+        ),
+        figures: Object.fromEntries(checked.map(({ query, worst }) => [query, worst])),
+        // A rule that allows an excess for some time has no margin, because its worst value doesn't say how near it came
+        // to failing.
+        limits: Object.fromEntries(
+          checked.map(({ query, op, limit, forMs, outcome: own }) => [
+            `${query} ${op}${forMs > 0 && own !== "failed" ? " (lasting)" : ""}`,
+            limit,
+          ]),
+        ),
+        findings: outcome === "passed" ? [] : listed(decisive.flatMap(({ texts }) => texts)),
+      };
+    }),
+  ),
 
   results: {
     figures: ({ rules }) => rules.map(({ query }) => query),
@@ -192,6 +198,7 @@ function check(
   allAnswers: readonly Answer[],
   window: Window,
   { maxBlindPercent }: Options,
+  fails: Judging["fails"],
 ): { readonly outcome: Outcome; readonly worst: number | null; readonly texts: readonly string[] } {
   const answers = allAnswers.filter(({ query }) => query === checked.query);
   const useful = answers.filter(({ values }) => Object.keys(values).length > 0);
@@ -202,16 +209,23 @@ function check(
   const inconclusive = (why: string) => ({ outcome: "inconclusive" as const, worst, texts: [why] });
   const complete = answers.filter(({ error }) => error === null);
   const broken = violations(checked, complete);
-  if (broken.length > 0) return { outcome: "failed", worst, texts: broken };
+  const failing = broken.filter((one) => fails(one));
+  if (failing.length > 0) return { outcome: "failed", worst, texts: failing.map(({ text }) => text) };
+  // A series that a known bug excuses raises no doubt either.
+  const excused = new Set(broken.map(({ fields }) => fields["series"]));
+  const withoutExcused = (one: Answer) => ({
+    ...one,
+    values: Object.fromEntries(Object.entries(one.values).filter(([series]) => !excused.has(series))),
+  });
 
   const error = answers.findLast((answer) => answer.error !== null)?.error ?? "its last query got no answer";
   // An incomplete answer gives only a suspicion, not a failure, because missing data can make a value too low or too
   // high.
   const [suspected] = violations(
     checked,
-    answers.filter((answer) => answer.error === null || Object.keys(answer.values).length > 0),
+    answers.filter((answer) => answer.error === null || Object.keys(answer.values).length > 0).map(withoutExcused),
   );
-  if (suspected !== undefined) return inconclusive(`${suspected}, but ${error}`);
+  if (suspected !== undefined) return inconclusive(`${suspected.text}, but ${error}`);
   const { wholeMs, blindMs, answeredMs, valuedMs } = foldQueryCoverage(answers, window);
   if (Math.floor((100 * blindMs) / wholeMs) > maxBlindPercent) {
     const hint = useful.length === 0 ? "" : " (--set expectations.promql.options.maxBlindPercent=100 allows that)";
@@ -223,7 +237,7 @@ function check(
   }
   const seenMs = (useful.at(-1)?.t ?? 0) - (useful[0]?.t ?? 0);
   if (seenMs < checked.forMs) return inconclusive(`it was observed for only ${duration(seenMs)}`);
-  const mostMs = longestBeyondMs(checked, complete, window);
+  const mostMs = longestBeyondMs(checked, complete.map(withoutExcused), window);
   if (mostMs > 0 && mostMs >= checked.forMs) {
     const why = `it was ${worst} at worst, and may have stayed beyond the limit for up to ${duration(mostMs)} between two queries`;
     return inconclusive(`${why}; a longer time in the option for would decide`);
@@ -232,7 +246,7 @@ function check(
 }
 
 /** Describes each series that stayed beyond the limit for too long. */
-function violations({ op, limit, forMs }: Rule, answers: readonly Answer[]): string[] {
+function violations({ query, op, limit, forMs }: Rule, answers: readonly Answer[]): Violation[] {
   const broken = new Map<string, string>();
   let beyondSince = new Map<string, number>();
   // Skip answers that had only stale samples, because they don't show whether a series came back within its limit.
@@ -245,7 +259,13 @@ function violations({ op, limit, forMs }: Rule, answers: readonly Answer[]): str
         broken.set(series, `${series} was ${values[series]} ${atTime(t)}${after}`);
     }
   }
-  return [...broken.values()];
+  return [...broken].map(([series, text]) => {
+    const value = worstValue(
+      answers.flatMap(({ values }) => values[series] ?? []),
+      op,
+    );
+    return violation("series-beyond-limit", text, {}, { query, series, value });
+  });
 }
 
 /** Returns the longest time from the last answer before a series went beyond the limit to the first one after it. */

@@ -22,7 +22,6 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
   comes: "with-workload",
   needsChain: false,
   dependsOnPace: true,
-  traits: ["stopsAtViolation"],
 
   judge({ events }) {
     const all = foldSteps(events);

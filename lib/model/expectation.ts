@@ -90,8 +90,6 @@ export type Trait =
   | "hasSeveralStates"
   /** The check judges single cases, so the rest of the run can't undo a violation, unless that is only a delay. */
   | "judgesEachCase"
-  /** The check reports only its first violation. It takes no known bugs, because they could hide a second one. */
-  | "stopsAtViolation"
   | "forbidsExits"
   | "readsPanics"
   | "limitsMetrics"

@@ -94,9 +94,39 @@ const unhealed = recorded((it, slot) => {
   it.at(at(slot), "fault.unhealed", { fault: fault.fault, seen: "it is at height 3" });
 });
 
+/** Each node named here finalises a branch of its own. */
+const forked = (...apart: readonly string[]) =>
+  recorded(
+    (it, slot) => {
+      for (const node of apart) {
+        const branch = `x${node.at(-1)}-`;
+        it.block(slot, { slot, branch, parent: slot === 2 ? "b1" : `${branch}${slot - 1}`, on: [node] });
+      }
+    },
+    () => NODES.filter((node) => !apart.includes(node)),
+  );
+
+const lagging = recorded((it, slot) => {
+  const values = { "lag{a}": slot === 20 ? 5 : 0, "lag{b}": slot === 90 ? 7 : 0 };
+  it.at(at(slot), "promql.answered", { query: "lag", values, error: null });
+});
+
+/** The new program names an unknown peer, so it exits at its start. */
+const upgradedInVain = simulated(
+  mesh()
+    .program("old")
+    .program("new", { patch: { peers: { neighbours: ["nobody"] } } })
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.maxUnavailable(3).upgrade({ at: "30s", to: "new", atOnce: true }))
+    .withRunDuration("100s"),
+);
+
 /** Each run breaks its check in two or more ways, unless the check has only one violation. */
 const CASES: readonly [ExpectationName, () => Promise<Evidence>, options?: object][] = [
   ["no-unexpected-exit", exits],
+  ["agreement", forked("validator-2")],
+  ["promql", lagging, { rules: [{ query: "lag", op: "<", limit: 1, forMs: 0 }] }],
+  ["compatibility", upgradedInVain, { minAccepted: 0 }],
   ["keep-up", twoLags],
   ["liveness", recorded(nothing, (slot) => (within(slot, [10, 30], [80, 110]) ? [] : NODES))],
   ["no-contradiction", lies],
@@ -123,7 +153,7 @@ const CASES: readonly [ExpectationName, () => Promise<Evidence>, options?: objec
   ],
 ];
 
-const HAVE_ONE_VIOLATION: readonly ExpectationName[] = ["transaction-throughput", "transaction-limit"];
+const HAVE_ONE_VIOLATION: readonly ExpectationName[] = ["agreement", "transaction-throughput", "transaction-limit"];
 
 function judge(
   name: string,
@@ -185,6 +215,12 @@ test("a new exit fails the check, even after more known exits than a list of vio
   const expectations = [{ ...judged, kind: "no-unexpected-exit", expectation: "no-unexpected-exit" }];
   const findings = failuresOf({ verdict: "failed", expectations }, evidence).map(({ finding }) => finding);
   assert.deepEqual(findings, ["exit code 2"], "a search reports only the new exit");
+});
+
+test("a known fork of one node doesn't excuse a fork of two", async () => {
+  const bug = known("agreement", "final-blocks-conflict", { nodes: "validator-2" });
+  assert.equal(judge("agreement", await forked("validator-2")(), bug).outcome, "passed");
+  assert.equal(judge("agreement", await forked("validator-1", "validator-2")(), bug).outcome, "failed");
 });
 
 test("a known lag doesn't excuse a chain that stops later", async () => {

@@ -136,9 +136,7 @@ test("a known bug that is malformed, or could cover any finding of its kind, is 
     [{ where: { blocks: {} } }, /where\.blocks.* is not a condition/],
     [{ where: { blocks: { atLeast: 3, atMost: 1 } } }, /no number is at least 3 and at most 1/],
     [{ expectation: "chain-rule" }, /Did you mean.*chain-rules/],
-    [{ expectation: "agreement" }, /not an expectation with known bugs/],
-    [{ expectation: "steps" }, /not an expectation with known bugs/],
-    [{ expectation: "promql" }, /not an expectation with known bugs/],
+    [{ expectation: "steps" }, /a failed step ends the steps/],
     [{ title: "two\nlines" }, /not one line of text/],
     [{ kinds: "x" }, /has no option "kinds"/],
   ];
