@@ -91,7 +91,8 @@ export type ChainFeature =
   /** A client can write any transfer, also one that spends a pending note, or that no honest wallet would prove. */
   | "open-notes"
   | "declarations"
-
+  /** A transaction may have no Ed25519 key of small order, no address with port 0, and no needless signature. */
+  | "strict-forms"
   /** No two declarations share a provider or a ZK key. */
   | "unique-providers"
   /** The withdrawal of a declaration names the locked note. */

@@ -18,6 +18,8 @@ export default scenario("forms")
 `;
 const ADVANCE = ".steps(({ nodes, expect }) => expect(nodes).toAdvance(6))";
 const OF_DECLARATIONS = ["declarations", "unique-providers", "withdrawal-notes"];
+/** Only builds with fork digests get these flaws. */
+const STRICT_FLAWS: readonly Flaw[] = ["weak-author", "weak-key", "needless-signature", "weak-provider", "zero-port"];
 const TWO = "validators(2).stake(0, 1_000_000)";
 
 async function run(
@@ -169,7 +171,8 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     // for the last invalid transaction.
     const declares = (flaw: Flaw) => OF_DECLARATIONS.includes(FLAW_KINDS[flaw].needs ?? "");
     const walletOf = (flaw: Flaw, i: number) => (declares(flaw) ? 1 + (i % 6) : i % 8);
-    const calls = FLAWS.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${walletOf(flaw, i)}, at: "1s" })`);
+    const flaws = FLAWS.filter((flaw) => !STRICT_FLAWS.includes(flaw));
+    const calls = flaws.map((flaw, i) => `send("wrong", { flaw: "${flaw}", wallet: ${walletOf(flaw, i)}, at: "1s" })`);
     // The last service declaration is sent after all invalid transactions, so its appearance shows that the list is
     // done.
     const done = `.steps(async ({ nodes: [node], expect }) => {
@@ -181,7 +184,7 @@ describe("operations on other builds", { concurrency: 3 }, () => {
     const { operations, events, output } = await run(t, {}, source, STEADY_CLOCK);
     const wrong = events.filter((event) => event.type === "operation.made").filter(({ role }) => role === "wrong");
     assert.deepEqual([operations?.outcome, operations?.figures["wrong"]], ["passed", wrong.length], output);
-    assert.equal(new Set(wrong.map(({ flaw }) => flaw)).size, FLAWS.length);
+    assert.equal(new Set(wrong.map(({ flaw }) => flaw)).size, flaws.length);
     assert.ok(events.some((event) => event.type === "operation.claimed" && event.answer === "early"));
   });
 
@@ -234,6 +237,18 @@ describe("operations on other builds", { concurrency: 3 }, () => {
       assert.deepEqual(included, flaws, output);
     });
   }
+
+  it("release 0.4.4 must refuse weak keys, port 0 and needless signatures, and older builds get no such flaw", async (t) => {
+    const today = { STAND_IN_VERSION: "0.4.4" };
+    const [sound, lax, old] = await Promise.all([
+      fateOf(t, STRICT_FLAWS, today),
+      fateOf(t, STRICT_FLAWS, { ...today, STAND_IN_CHANGE: "skips-rules SmallOrder ThresholdUnmet ZeroPort" }),
+      fateOf(t, STRICT_FLAWS, {}),
+    ]);
+    assert.deepEqual([sound.included, sound.unsent], [[], []], sound.output);
+    assert.deepEqual(lax.included, STRICT_FLAWS, lax.output);
+    assert.deepEqual(old.unsent, STRICT_FLAWS, old.output);
+  });
 
   for (const [STAND_IN_VERSION, allowed] of [
     ["0.2.0", ["zk-id-twice", "provider-twice", "wrong-proof-type"]],

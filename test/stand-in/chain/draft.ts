@@ -5,7 +5,7 @@ import { flawOf } from "./admission.ts";
 import { type Channel, configured, newChannel, turnAt } from "./channel.ts";
 import { BLOCK_REWARD } from "./fees.ts";
 import { declarationId, noteIds, payloadBytes } from "./hashes.ts";
-import { isSignedByOwners, KINDS, meetsThreshold } from "./proofs.ts";
+import { isSignedByOwners, isWeak, KINDS, meetsThreshold, signaturesIn } from "./proofs.ts";
 import { DELAY_EPOCHS, isLocked, isStanding, newProvider, type Provider } from "./provider.ts";
 import type { Note, Operation, Output, Proof } from "./types.ts";
 
@@ -127,13 +127,16 @@ export class Draft {
 
   private configure(op: Op<16>, proof: Proof): void {
     const before = this.channel(op.payload.channel);
-    // Anyone may create a channel, so the signatures of its first configuration aren't read.
+    // Anyone may create a channel, so its first configuration needs no signatures.
+    rule(!!before || !hasForks() || signaturesIn(proof).length === 0, "ThresholdUnmet");
+    rule(!op.payload.keys.some(isWeak), "SmallOrder");
     need(!before || meetsThreshold(this.id, proof, before.keys, before.configurationThreshold), "InvalidSignature");
     need(!isSince("0.3.0") || op.payload.parent === (before?.configuration ?? ZERO), "InvalidParent");
     this.channels.set(op.payload.channel, configured(before, op, this.slot));
   }
 
   private inscribe(op: Op<17>): void {
+    rule(!isWeak(op.payload.signer), "SmallOrder");
     const { channel_id, parent, signer } = op.payload;
     const channel = this.channel(channel_id) ?? newChannel([signer], this.slot);
     const turn = turnAt(channel, this.slot);
@@ -182,6 +185,8 @@ export class Draft {
 
   private enlist(op: Op<32>, proof: Proof): void {
     const { provider_id, zk_id, [noteField()]: note = "" } = op.payload;
+    rule(!isWeak(provider_id), "SmallOrder");
+    rule(!hasForks() || !op.payload.locators.some((one) => one.includes("/udp/0/")), "ZeroPort");
     const others = this.allProviders().filter((one) => isStanding(one, this.epoch));
     const lacks = (has: (declared: Provider["declared"]) => boolean) => !others.some(({ declared }) => has(declared));
     need(

@@ -45,6 +45,7 @@ export function logosOperations({ chain }: Pick<Plan, "chain">, notes: NoteSchem
     "funding",
     "node-wallet",
     "any-order",
+    "strict-forms",
     // What is too large for one era may fit into another.
     ...(chain?.eras?.some((era) => era.blockBytes) ? [] : (["excess"] as const)),
     // Blend would wait for the providers that a wallet declares, and no node runs them.
@@ -126,6 +127,7 @@ export function operationsClient(
     async lacks(signal) {
       const { isFree } = await probeFees(caller, signal);
       const { hasChannelBalances, retiresWithNote, mapsSignatures } = await probeForms(caller, signal);
+      const { fork_digest } = await forkOf(caller, signal);
       return [
         ...(isFree ? (["fees", "funding"] as const) : []),
         // No request shows whether providers must be unique. Infer that from support for notes in channels, which the
@@ -133,6 +135,8 @@ export function operationsClient(
         ...(hasChannelBalances ? (["channel-notes", "unique-providers"] as const) : []),
         ...(mapsSignatures ? (["signature-lists"] as const) : []),
         ...(retiresWithNote ? [] : (["withdrawal-notes"] as const)),
+        // No request shows these rules either. The node had them all before its transactions got a fork digest.
+        ...(fork_digest ? [] : (["strict-forms"] as const)),
       ];
     },
 

@@ -32,6 +32,7 @@ interface KindOfFlaw {
 const mustRefuse = true;
 /** With private notes, no true proof of these flaws can be had, and a false proof would hide the flaw. */
 const OPEN = { alsoNeeds: "open-notes" } as const;
+const STRICT = { alsoNeeds: "strict-forms" } as const;
 export const DEPOSITING = "open a channel, deposit a note";
 const OF_SIGNATURES = { needs: "channels", in: ["withdraw", "move", "configure"] } as const;
 const OF_NOTES = { needs: "channel-notes", in: ["deposit", "withdraw", "move"] } as const;
@@ -47,6 +48,7 @@ const TABLE = {
   "no-inputs": { ...OPEN, needs: null, mustRefuse, words: "has no inputs" },
   "zero-output": { ...OPEN, needs: null, mustRefuse, words: "has an output of 0 tokens" },
   "forged-message": { needs: null, mustRefuse, words: "has a message with a forged signature" },
+  "weak-author": { needs: "strict-forms", words: "has a message by a key for which anyone can sign" },
   "foreign-author": { needs: null, words: "writes into the channel of another key" },
   "unknown-parent": { needs: null, words: "has a message whose parent doesn't exist" },
   "stale-parent": { needs: null, words: "has a message whose parent already has a successor" },
@@ -72,6 +74,8 @@ const TABLE = {
     words: "lets a channel's notes move without a signature",
   },
   "no-keys": { needs: "channels", mustRefuse, words: "gives a channel no keys" },
+  "weak-key": { ...STRICT, needs: "channels", words: "gives a channel a key for which anyone can sign" },
+  "needless-signature": { ...STRICT, needs: "channels", words: "signs a channel's first configuration" },
   "out-of-turn": { needs: "channels", words: "has a message by a key of the channel whose turn it isn't" },
   "too-few-signatures": { ...OF_SIGNATURES, words: "has one signature too few" },
   "too-many-signatures": { ...OF_SIGNATURES, words: "has one signature too many" },
@@ -92,6 +96,8 @@ const TABLE = {
   "channel-overspend": { ...OF_MOVES, words: "pays more than it spends" },
   "unknown-declaration": { needs: "declarations", words: "withdraws a declaration which doesn't exist" },
   "forged-declaration": { needs: "declarations", mustRefuse, words: "has a declaration with a forged signature" },
+  "weak-provider": { ...STRICT, needs: "declarations", words: "declares a provider for which anyone can sign" },
+  "zero-port": { ...STRICT, needs: "declarations", words: "declares a provider at port 0" },
   "declared-unknown-note": { needs: "declarations", words: "locks a note which doesn't exist" },
   "declared-deposit": { setUp: DEPOSITING, needs: "declarations", words: "locks a note which is in a channel" },
   "declared-foreign-note": { needs: "declarations", words: "locks a note without the signature of its owner" },

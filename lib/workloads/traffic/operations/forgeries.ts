@@ -183,6 +183,9 @@ function retiring(declared: Declaration, nonce = 1, note = declared.note): Act {
 /** Two values that add up to 2^64 + `rest`. Each is exact as a JavaScript number, and JSON prints all its digits. */
 const OVERFLOW = { values: [1e19, 8_446_744_073_709_568_000], rest: 16_384 };
 
+/** The curve's neutral element as an Ed25519 key. One signature fits every message, unless the verifier is strict. */
+const WEAK_SIGNER: Signer = { key: "01".padEnd(64, "0"), sign: () => hexToBytes("01".padEnd(128, "0")) };
+
 const lastOf = (signatures: readonly ChannelSignature[]) => must(signatures.at(-1), "a signature");
 const otherChannelsNotes = async (action: ActionRun) => depositInto(action, await openChannel(action, false), 1);
 const ownInput = (action: ActionRun) => async () => ({ inputs: await ownNotes(action, 1, 2) });
@@ -218,6 +221,10 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     const [right, forger] = [action.opening(8), action.newSigner()];
     const signer = { key: right.signer.key, sign: (bytes: Uint8Array) => forger.sign(bytes) };
     return forgery(action, { acts: [{ ...right, signer }] }, { acts: [right] });
+  },
+  "weak-author"(action) {
+    const right = action.opening(8);
+    return forgery(action, { acts: [{ ...right, signer: WEAK_SIGNER }] }, { acts: [right] });
   },
   async "foreign-author"(action) {
     const first = action.opening(8);
@@ -274,6 +281,9 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "zero-threshold": configuring({ threshold: 0, transferThreshold: 1 }),
   "zero-transfer-threshold": configuring({ transferThreshold: 0 }),
   "no-keys": configuring({ keys: [] }),
+  "weak-key": configuring({ keys: [WEAK_SIGNER.key] }),
+  "needless-signature": (action, types) =>
+    configuring({ signatures: [{ index: 0, signer: action.newSigner() }] })(action, types),
   // The channel's configuration doesn't rotate between its keys, so only the first key may ever write.
   async "out-of-turn"(action) {
     const first = action.opening(8);
@@ -352,6 +362,8 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
     const forger = action.newSigner();
     return [[{ ...right, provider: { key: right.provider.key, sign: (bytes) => forger.sign(bytes) } }]];
   }),
+  "weak-provider": misdeclared(async (right) => [[{ ...right, provider: WEAK_SIGNER }]]),
+  "zero-port": misdeclared(async (right) => [[{ ...right, at: { ...right.at, testingPort: 0 } }]]),
   "declared-unknown-note": misdeclared(async (right, _second, action) => [
     [{ ...right, note: { ...right.note, id: action.unknownId() } }],
   ]),

@@ -44,6 +44,7 @@ function privateNotes({ messageDomain }: Form): NoteScheme {
       "declarations",
       "unique-providers",
       "withdrawal-notes",
+      "strict-forms",
       "node-wallet",
       "funding",
     ],
