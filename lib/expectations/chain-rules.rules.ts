@@ -11,6 +11,7 @@ const DEPTH = {
     "A node's last final block must be k blocks below its tip, where k is the security parameter. The last final block may be deeper while the node bootstraps.",
   partOf: ["final-blocks-are-deep"],
 };
+const WRONG_DEPTH = { ...DEPTH, movesFinalBlock: true } as const;
 const BEST_CHAIN = {
   explanation:
     "A node must follow the longest chain that it knows, and choose between equally long chains by the tie-break rule.",
@@ -27,11 +28,13 @@ const OLD_BLOCKS = {
 };
 const FINAL_STREAM = {
   explanation: "A node's stream of final blocks must deliver each final block once, in order and within 3 s.",
+  route: "GET /cryptarchia/lib-stream",
   partOf: ["streams-are-whole"],
 };
 const BLOCK_STREAM = {
   explanation:
     "A node's stream of new blocks must stay open, and deliver each block that the node applies: once, after its parent, and with the node's tip and last final block. The stream may skip blocks while the node catches up by 12 blocks or more.",
+  route: "GET /cryptarchia/events/blocks/stream",
   partOf: ["streams-are-whole"],
 };
 const PRICES = {
@@ -57,15 +60,19 @@ const FAILED_REQUEST = {
 } as const;
 
 export const CHAIN_RULES = {
-  "final-block-fell-back": rule.plain("a node's last final block moves back", FINALITY),
+  "final-block-fell-back": rule.plain("a node's last final block moves back", {
+    ...FINALITY,
+    loss: ({ from, to }) => ({ of: "final", from: Number(from), to: Number(to) }),
+  }),
   "final-block-changed-branch": rule.plain("a node leaves its last final block for another branch", FINALITY),
-  "final-too-early": rule.plain("a node finalises a block with fewer than k blocks on top", DEPTH),
-  "final-too-late": rule.plain("a node doesn't finalise a block with k blocks on top", DEPTH),
+  "final-too-early": rule.plain("a node finalises a block with fewer than k blocks on top", WRONG_DEPTH),
+  "final-too-late": rule.plain("a node doesn't finalise a block with k blocks on top", WRONG_DEPTH),
   "final-block-unknown": rule.plain("a node reports a last final block that isn't in its chain", DEPTH),
   "height-fell-over-restart": rule.plain("a node loses blocks that it had stored", {
     explanation:
       "A restarted node must load all its blocks, and a restored node must load all blocks of its snapshot. A real node may lose the blocks of the last 2 s before it stopped.",
     partOf: ["restarts-keep-blocks", "restored-states-load"],
+    loss: ({ from, to }) => ({ of: "tip", from: Number(from), to: Number(to) }),
   }),
   "moved-to-worse-chain": rule.plain(
     ({ from, to }) =>
@@ -88,8 +95,14 @@ export const CHAIN_RULES = {
       "A node must not accept a block before its own clock has reached the block's slot. On an overloaded machine, a block may be accepted up to 2.5 s early.",
     partOf: ["tips-are-not-ahead"],
   }),
-  "headers-differ": rule.plain("a node's list of headers differs from its chain", LISTS),
-  "final-blocks-differ": rule.plain("a node's list of final blocks by slot differs from its chain", LISTS),
+  "headers-differ": rule.plain("a node's list of headers differs from its chain", {
+    ...LISTS,
+    route: "GET /cryptarchia/headers",
+  }),
+  "final-blocks-differ": rule.plain("a node's list of final blocks by slot differs from its chain", {
+    ...LISTS,
+    route: "GET /cryptarchia/blocks",
+  }),
   "block-vanished": rule.plain("a node doesn't serve a block of its own chain", OLD_BLOCKS),
   "block-changed": rule.plain(
     ({ part }) => `a node serves a block with ${part ? `a change in its ${part}` : "other content than before"}`,

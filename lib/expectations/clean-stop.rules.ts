@@ -18,6 +18,8 @@ export const CLEAN_STOP_RULES = {
       "The node died of a different signal, or exited with a code other than 0. A `logos` node may also exit with code 1.",
     fields: "`node`, `atEnd`, `code`, `signal`",
     signature: describeEnd,
+    class: "exit at stop",
+    causedBy: { "panic-at-stop": "moment" },
   }),
   "panic-at-stop": rule.plain(
     (fields) => panicTitle(fields, fields["location"] ? " while it stops," : " while it stops"),
@@ -25,6 +27,7 @@ export const CLEAN_STOP_RULES = {
       explanation: "The node logged a panic while it was stopping.",
       fields: "`node`, `atEnd`, `location`, `message`",
       signature: ({ location, message }) => String(location ?? quotedName(message)),
+      class: "panic at stop",
     },
   ),
 } satisfies Rules;

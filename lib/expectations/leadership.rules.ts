@@ -3,6 +3,7 @@ import { type Rules, rule } from "../model/rule.ts";
 export const LEADERSHIP_RULES = {
   "stopped-leading": rule.plain("a node with stake follows the chain but makes no blocks", {
     explanation: "A node with stake followed the chain, but made no blocks.",
+    showsIdleService: true,
     lead: "chance",
   }),
   "leads-too-rarely": rule.plain("a node makes far fewer blocks than its stake should win", {

@@ -5,6 +5,7 @@ export const LIVENESS_RULES = {
     explanation: "The chain has fewer blocks than bad luck can explain.",
     fields: "`blocks`, `missing` (how many more blocks were needed)",
     metric: "blocks",
+    causedBy: { "stopped-leading": "run" },
   }),
   "gap-too-long": rule.standstill("no block is made for too long", {
     explanation: "The chain went without a block for longer than bad luck can explain.",

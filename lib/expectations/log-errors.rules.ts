@@ -5,6 +5,7 @@ export const LOG_ERRORS_RULES = {
   panic: rule.plain(panicTitle, {
     explanation: "A node logged a panic.",
     fields: "`node`, `location`, `message`, `fault`",
+    class: "panic",
   }),
   "log-error": rule.plain(
     ({ template, endsService }) =>
@@ -14,6 +15,7 @@ export const LOG_ERRORS_RULES = {
       fields:
         "`module`, `message`, `template` (the message with `#` for numbers and ids), `count`, `nodes`, `node` (if only one node logged the error), `fault`, `endsService`, `lacksOwnTx` (true if the error is about a missing transaction that the node's own newest blocks contain)",
       lead: "error",
+      class: "logged error",
     },
   ),
   "frequent-error": rule.warning({

@@ -8,5 +8,8 @@ export const NO_CONTRADICTION_RULES = {
   "false-statement": rule.wholeCheck({
     explanation: "A node's own blocks contradict what it reported about its chain.",
     fields: "`node`, `about` (`height`, `slot`, `lib` or `block`), `said`, `seen` (what its blocks show)",
+    signature: ({ about }) => String(about),
+    route: "GET /cryptarchia/info",
+    loss: ({ about }) => (about === "block" ? "uncounted" : undefined),
   }),
 } satisfies Rules;

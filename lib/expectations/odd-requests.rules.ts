@@ -12,7 +12,10 @@ export const ODD_REQUESTS_RULES = {
     explanation: "A node exited instead of answering a request.",
     isUnanswered: true,
   }),
-  "no-answer": rule.plain(({ route }) => `a node doesn't answer a request to ${route}`, UNANSWERED),
+  "no-answer": rule.plain(({ route }) => `a node doesn't answer a request to ${route}`, {
+    ...UNANSWERED,
+    waitsForService: true,
+  }),
   "connection-dropped": rule.plain(({ route }) => `a node drops the connection on a request to ${route}`, UNANSWERED),
   "silent-after-request": rule.attack(({ route }) => `a request to ${route} leaves a node running but silent`, {
     explanation: "After an unusual request, a running node no longer answered normal requests either.",

@@ -37,6 +37,7 @@ export const OPERATIONS_RULES = {
   }),
   "wrong-accepted": rule.plain(({ what }) => `a node accepts an invalid transaction with ${what}`, {
     explanation: "A node accepted a transaction that can never be valid.",
+    causedBy: { "wrong-included": "flaw" },
   }),
   "both-rivals-included": rule.money("the chain has two transactions that spend the same note", {
     explanation: "The chain contains two transactions that spend the same note.",

@@ -10,6 +10,9 @@ type Title = string | ((fields: Fields) => string);
  */
 export const LEAD_KINDS = ["error", "undecided", "tolerance", "repair", "chance", "warning"] as const;
 
+/** A fall in the height of a node's tip or last final block. `uncounted` means that the number of blocks is unknown. */
+export type LostBlocks = { readonly of: "tip" | "final"; readonly from: number; readonly to: number } | "uncounted";
+
 /** Describes one kind of violation of a built-in check. */
 export interface Rule {
   /**
@@ -27,6 +30,21 @@ export interface Rule {
    * a separate finding, so don't define values that a single bug often causes together.
    */
   readonly signature?: (fields: Fields) => string | undefined;
+  /**
+   * Set if a violation points to a place in the node's code. A search then tells its bugs apart by the node's own words:
+   * the fields `location` and `message` of a panic, `afterPanic` of an exit, and `template` of a logged error.
+   */
+  readonly class?: "panic" | "panic at stop" | "exit at stop" | "logged error";
+  /**
+   * The ids of the rules whose bugs also break this one. A search then lists this violation as a symptom of the other.
+   * Each id says what the two violations must share: only their `run`, the `flaw` of their transaction, or their node
+   * and `moment`.
+   */
+  readonly causedBy?: Readonly<Record<string, "run" | "flaw" | "moment">>;
+  /** The route whose answers the rule judges. If two builds differ on that route, a comparison blames this rule. */
+  readonly route?: string;
+  /** Returns the blocks that a violation shows a node to have lost; undefined if it shows no loss. */
+  readonly loss?: (fields: Fields) => LostBlocks | undefined;
   /** The text that `explain` prints. */
   readonly explanation: string;
   /** Lists the fields by which a known bug can match a violation, for `explain`. */
@@ -47,6 +65,12 @@ export interface Rule {
   readonly isPeriodic?: true;
   /** Set if any request breaks the rule when its node crashes, even if the request didn't cause the crash. */
   readonly isUnanswered?: true;
+  /** Set if a request breaks the rule when it waits for a service of the node that doesn't work. */
+  readonly waitsForService?: true;
+  /** Set if a violation that dates from its node's restart shows that one of the node's services never began to work. */
+  readonly showsIdleService?: true;
+  /** Set if a violation means that the node has another last final block than a healthy node with the same tip. */
+  readonly movesFinalBlock?: true;
   /** Set if the warning says that a type of operation stayed untested. */
   readonly isUntested?: true;
 }

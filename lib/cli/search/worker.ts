@@ -35,9 +35,9 @@ import { drawScenario } from "../../search/generate/draw.ts";
 import { falseAlarmOf } from "../../search/generate/false-alarms.ts";
 import { stateSignals } from "../../search/generate/signals.ts";
 import { avoiding } from "../../search/generate/triggers.ts";
-import { mainFailures } from "../../search/triage/failure.ts";
 import { doubtsOf, leadsIn } from "../../search/triage/lead.ts";
 import { startFailure } from "../../search/triage/start-failure.ts";
+import { mainFailures } from "../../search/triage/symptoms.ts";
 import {
   asLine,
   CANCEL,

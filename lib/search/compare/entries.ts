@@ -1,5 +1,6 @@
 /** Turns the decision on each suspected difference into an entry of the comparison's result. */
 
+import { findRule } from "../../expectations/all-rules.ts";
 import { compatibility as compatibilityCheck } from "../../expectations/compatibility.ts";
 import { names } from "../../model/evidence/text.ts";
 import { isOfWording } from "../../nodes/logos/log-lines.ts";
@@ -216,7 +217,7 @@ function splitEntry(questions: Questions, { shown }: Surroundings): Entry | unde
 
 function isOfLog({ topic, subject }: Observation, { seen }: Questions): boolean {
   if (topic !== "known bug") return topic === "error";
-  return seen.knownFaults.some(({ id, kind }) => id === subject && kind === "log-error");
+  return seen.knownFaults.some(({ id, kind }) => id === subject && findRule(kind)?.class === "logged error");
 }
 
 /** Returns one entry for all log messages that the new build has reworded. */

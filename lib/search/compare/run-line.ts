@@ -1,7 +1,7 @@
 import type { Side } from "../runs/entries.ts";
 import type { Scenario } from "../runs/table.ts";
-import { mainFailures } from "../triage/failure.ts";
 import { bugOf } from "../triage/identity.ts";
+import { mainFailures } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import type { Way } from "./entry.ts";
 import { NO_TRIAL } from "./scenarios.ts";

@@ -6,10 +6,11 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
-import { type Failure, mainFailures } from "../triage/failure.ts";
+import { type Failure } from "../triage/failure.ts";
 import { isInvalidInclusion } from "../triage/harm.ts";
 import { roleOf, troubleOf } from "../triage/identity.ts";
 import { nameOf, type Observation, observationsOf, shownIn } from "../triage/observations.ts";
+import { mainFailures } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import type { Entry, Way } from "./entry.ts";
 import { buildLogging, stemIn } from "./wording.ts";

@@ -1,11 +1,11 @@
 /**
  * Tells which symptoms belong to one bug, by the runs that showed them:
  *
- * 1. A crash is always a bug of its own.
+ * 1. A crash is a bug of its own, but one panic is one bug, whether its node runs on, ends or is stopping.
  * 2. A delay or a logged error belongs to a failure, as long as no run shows it without one. A broken rule that most
  *    scenarios show would hide every other bug that way, so it explains only what comes in half of them.
- * 3. Any other two symptoms belong together as long as no run shows one without the other. That says nothing about
- *    symptoms that most scenarios show, unless both are about one route.
+ * 3. Any other two symptoms belong together as long as no run shows one without the other (`triage/sightings.ts`).
+ *    That says nothing about symptoms that most scenarios show, unless both are about one route.
  * 4. A differing answer belongs to a broken rule about the same route, as long as no run shows it without that. A list
  *    with other items always belongs to the same list with another length.
  * 5. Another last final block belongs to a broken rule about that block's depth. The answers that change with that
@@ -16,12 +16,12 @@
  * The most telling symptom names the bug.
  */
 
-import { getOrMake } from "../../core/get-or-make.ts";
+import { findRule } from "../../expectations/all-rules.ts";
 import { compatibility } from "../../expectations/compatibility.ts";
-import { noContradiction } from "../../expectations/no-contradiction.ts";
 import type { Side } from "../runs/entries.ts";
-import { roleOf } from "../triage/identity.ts";
+import { isSamePanic, type Panic, panicOf, roleOf } from "../triage/identity.ts";
 import { findingOf, isFault, nameOf, type Observation, observationsOf, wasJudged } from "../triage/observations.ts";
+import { type SightedRun, Sightings, scenariosOf } from "../triage/sightings.ts";
 import type { Trial } from "../trial.ts";
 import { routeIn } from "./answers.ts";
 import { disagreementsOf } from "./rules/disagreement.ts";
@@ -29,19 +29,6 @@ import { causesSplit, isLaterThanSplit } from "./split.ts";
 
 /** The kinds of evidence for a bug, from the most informative to the least. */
 const ROLES = ["crash", "proof", "answer", "split", "symptom", "lead"] as const;
-
-/** The routes that have rules of their own, by the start of the names of their violations. */
-const JUDGED_ROUTES = [
-  ["headers-differ", "GET /cryptarchia/headers"],
-  ["final-blocks-differ", "GET /cryptarchia/blocks"],
-  ["final-stream-", "GET /cryptarchia/lib-stream"],
-  ["block-stream-", "GET /cryptarchia/events/blocks/stream"],
-] as const;
-
-function routeOf({ failure }: Observation): string | undefined {
-  if (failure?.expectation === noContradiction.kind) return "GET /cryptarchia/info";
-  return JUDGED_ROUTES.find(([start]) => failure?.finding.startsWith(start))?.[1];
-}
 
 /** What a symptom is about: the depth of a node's last final block, that block, or an answer that changes with it. */
 type Finality = "depth" | "block" | "effect" | "nothing";
@@ -55,14 +42,9 @@ function finalityOfAnswer(subject: string): Finality {
   return isList || /[ .]lib(_slot)?$/.test(subject) ? "effect" : "nothing";
 }
 
-function finalityOfRule({ failure }: Observation): Finality {
-  return failure?.finding === "final-too-early" || failure?.finding === "final-too-late" ? "depth" : "nothing";
-}
-
 const isItemOf = (item: Symptom, list: Symptom) => [`${list.name} *`, `${list.name}.*`].includes(item.name);
 
-interface Run {
-  readonly scenario: string;
+interface Run extends SightedRun {
   /** Only a run with both builds can show that their answers differ, or that they split. */
   readonly isMixed: boolean;
   /** The names of the symptoms that have caused the run's split, and of those that began well after it. */
@@ -75,7 +57,8 @@ interface Symptom {
   readonly role: (typeof ROLES)[number];
   readonly route: string | undefined;
   readonly finality: Finality;
-  readonly runs: Set<Run>;
+  readonly panic?: Panic | undefined;
+  readonly isFatal?: boolean | undefined;
 }
 
 function roleIn({ failure, lead }: Observation): Symptom["role"] {
@@ -83,26 +66,49 @@ function roleIn({ failure, lead }: Observation): Symptom["role"] {
   return lead && !failure ? "lead" : roleOf(failure);
 }
 
+function symptomOf(observation: Observation): Symptom {
+  const { failure } = observation;
+  const { route, movesFinalBlock } = findRule(failure?.trace?.rule) ?? {};
+  return {
+    name: nameOf(observation),
+    role: roleIn(observation),
+    route,
+    finality: movesFinalBlock ? "depth" : "nothing",
+    panic: panicOf(failure),
+    isFatal: failure?.trace?.isFatal,
+  };
+}
+
 export class Symptoms {
   /** In the order in which they were first seen. */
   readonly #all = new Map<string, Symptom>();
-  readonly #scenarios = { all: new Set<string>(), mixed: new Set<string>() };
+  readonly #sightings = new Sightings<Run>();
+  readonly #mixedScenarios = new Set<string>();
 
   add(scenario: string, side: Side, trial: Trial): void {
     if (side === "old" || !wasJudged(trial)) return;
-    const run = { scenario, isMixed: side === "mixed", splitBy: new Set<string>(), afterSplit: new Set<string>() };
-    this.#scenarios.all.add(scenario);
-    if (run.isMixed) this.#scenarios.mixed.add(scenario);
-    const note = (name: string, role: Symptom["role"], route: string | undefined, finality: Finality) =>
-      getOrMake(this.#all, name, () => ({ name, role, route, finality, runs: new Set<Run>() })).runs.add(run);
-    for (const one of [...observationsOf(trial).filter(isFault), ...trial.failures.map(findingOf)]) {
-      const name = nameOf(one);
-      note(name, roleIn(one), routeOf(one), finalityOfRule(one));
-      if (causesSplit(trial, name)) run.splitBy.add(name);
-      if (isLaterThanSplit(trial, name)) run.afterSplit.add(name);
-    }
-    for (const one of disagreementsOf(trial).filter(({ fails, isNoise }) => fails && !isNoise))
-      note(nameOf(one), "answer", routeIn(one.subject), finalityOfAnswer(one.subject));
+    const faults = [...observationsOf(trial).filter(isFault), ...trial.failures.map(findingOf)].map(symptomOf);
+    const answers = disagreementsOf(trial)
+      .filter(({ fails, isNoise }) => fails && !isNoise)
+      .map(
+        (one): Symptom => ({
+          name: nameOf(one),
+          role: "answer",
+          route: routeIn(one.subject),
+          finality: finalityOfAnswer(one.subject),
+        }),
+      );
+    const names = faults.map(({ name }) => name);
+    const run = {
+      scenario,
+      isMixed: side === "mixed",
+      splitBy: new Set(names.filter((name) => causesSplit(trial, name))),
+      afterSplit: new Set(names.filter((name) => isLaterThanSplit(trial, name))),
+    };
+    if (run.isMixed) this.#mixedScenarios.add(scenario);
+    for (const symptom of [...faults, ...answers])
+      if (!this.#all.has(symptom.name)) this.#all.set(symptom.name, symptom);
+    this.#sightings.add(run, [...names, ...answers.map(({ name }) => name)]);
   }
 
   /**
@@ -118,11 +124,14 @@ export class Symptoms {
     for (const symptom of sorted) {
       const joined = sorted.filter(({ name }) => bugNames.has(name));
       const ofRoute = joined.filter(({ route }) => route && route === symptom.route);
+      const samePanic = bugs.find(({ panic }) => isSamePanic(panic, symptom.panic));
       const bug =
+        samePanic ??
         this.#causeOf(symptom, bugs) ??
-        [...bugs, ...joined].find((other) => followsFinality(symptom, other)) ??
+        [...bugs, ...joined].find((other) => this.#followsFinality(symptom, other)) ??
         [...bugs, ...ofRoute].find((other) => this.#comeTogether(symptom, other));
-      if (bug && symptom.role !== "crash") bugNames.set(symptom.name, bugNames.get(bug.name) ?? bug.name);
+      if (bug && (samePanic || symptom.role !== "crash"))
+        bugNames.set(symptom.name, bugNames.get(bug.name) ?? bug.name);
       else if (mayName.includes(symptom.name)) bugs.push(symptom);
     }
     return bugNames;
@@ -141,16 +150,17 @@ export class Symptoms {
    */
   #causeOf(effect: Symptom, bugs: readonly Symptom[]): Symptom | undefined {
     if (rankOf(effect) < ROLES.indexOf("split")) return undefined;
+    const runsOf = ({ name }: Symptom) => this.#sightings.runsWith(name);
     const isCoincidence = (cause: Symptom) =>
       cause.role !== "crash" &&
-      this.#isCommon([...cause.runs]) &&
-      2 * scenariosOf(effect.runs) < scenariosOf(cause.runs);
+      this.#sightings.isCommon(runsOf(cause)) &&
+      2 * scenariosOf(runsOf(effect)) < scenariosOf(runsOf(cause));
     const explains = (cause: Symptom, run: Run) =>
-      effect.role === "split" ? run.splitBy.has(cause.name) : cause.runs.has(run);
+      effect.role === "split" ? run.splitBy.has(cause.name) : runsOf(cause).has(run);
     const causes = bugs
       .filter((bug) => bug.role !== "answer" && rankOf(bug) < rankOf(effect))
       .filter((bug) => effect.role === "split" || !isCoincidence(bug));
-    const runs = [...effect.runs];
+    const runs = [...runsOf(effect)];
     if (!runs.every((run) => causes.some((cause) => explains(cause, run)))) return undefined;
     const shared = (cause: Symptom) => runs.filter((run) => explains(cause, run)).length;
     return causes.toSorted((a, b) => shared(b) - shared(a))[0];
@@ -159,38 +169,32 @@ export class Symptoms {
   #comeTogether(first: Symptom, second: Symptom): boolean {
     if (isItemOf(first, second) || isItemOf(second, first)) return true;
     const needsBoth = [first, second].some(({ role }) => role === "answer" || role === "split");
-    const runsOf = ({ runs }: Symptom) => [...runs].filter(({ isMixed }) => isMixed || !needsBoth);
-    const runs = runsOf(first);
+    const hadChance = ({ isMixed }: Run) => isMixed || !needsBoth;
+    const sightings = this.#sightings;
     const isOfOneRoute = first.route !== undefined && first.route === second.route;
     if (isOfOneRoute && first.role === "answer" && second.role !== "answer")
-      return runs.every((run) => second.runs.has(run));
-    if (runs.length === 0 || runs.length !== runsOf(second).length) return false;
-    if (!runs.every((run) => second.runs.has(run))) return false;
+      return sightings.implies(first.name, second.name, hadChance);
+    if (!sightings.comeTogether(first.name, second.name, hadChance)) return false;
+    const runs = [...sightings.runsWith(first.name)].filter(hadChance);
     if (first.role === "split" && runs.some(({ afterSplit }) => afterSplit.has(second.name))) return false;
-    return isOfOneRoute || !this.#isCommon(runs, needsBoth ? "mixed" : "all");
+    return isOfOneRoute || !sightings.isCommon(runs, needsBoth ? this.#mixedScenarios.size : undefined);
   }
 
-  /** Returns true if these runs cover most scenarios. */
-  #isCommon(runs: readonly Run[], among: "all" | "mixed" = "all"): boolean {
-    return 2 * scenariosOf(runs) > this.#scenarios[among].size;
+  #followsFinality(effect: Symptom, cause: Symptom): boolean {
+    if (effect.finality === "block") return cause.finality === "depth";
+    return (
+      effect.finality === "effect" && cause.finality === "block" && this.#sightings.implies(effect.name, cause.name)
+    );
   }
 }
 
 const rankOf = ({ role }: Symptom) => ROLES.indexOf(role);
 
 /**
- * Sorts the most informative symptom first. A difference in the last final block comes before the answers that depend
- * on that block.
+ * Sorts the most informative symptom first. A panic that ended its node comes before those that didn't. A difference in
+ * the last final block comes before the answers that depend on that block.
  */
 function byWorth(a: Symptom, b: Symptom): number {
-  const isBlock = ({ finality }: Symptom) => Number(finality === "block");
-  return rankOf(a) - rankOf(b) || isBlock(b) - isBlock(a);
+  const leads = ({ finality, isFatal }: Symptom) => Number(finality === "block" || isFatal === true);
+  return rankOf(a) - rankOf(b) || leads(b) - leads(a);
 }
-
-function followsFinality(effect: Symptom, cause: Symptom): boolean {
-  if (effect.finality === "block") return cause.finality === "depth";
-  if (effect.finality !== "effect" || cause.finality !== "block") return false;
-  return [...effect.runs].every((run) => cause.runs.has(run));
-}
-
-const scenariosOf = (runs: Iterable<Run>) => new Set(Array.from(runs, ({ scenario }) => scenario)).size;

@@ -1,13 +1,12 @@
 /**
  * Decides which findings of a search are one bug. A finding joins a more telling one, its *head*, if all of this holds:
  *
- * 1. No run has shown it without the head.
- * 2. No complete run has shown the head without it. A run that ended early may have had no time for it.
- * 3. The head's shrunk scenario shows it. Until the head is shrunk, it is enough that most trials show neither,
+ * 1. Both come together (`triage/sightings.ts`). A run that ended early may show only the head, for lack of time.
+ * 2. The head's shrunk scenario shows it. Until the head is shrunk, it is enough that most trials show neither,
  *    because two bugs that every trial has would always come together.
- * 4. It is no crash, or its own shrunk scenario shows the head too.
- * 5. Both are new, or both come from earlier searches.
- * 6. The head hasn't joined another finding. It then isn't shrunk, so nothing would ever test the third rule.
+ * 3. It is no crash, or its own shrunk scenario shows the head too.
+ * 4. Both are new, or both come from earlier searches.
+ * 5. The head hasn't joined another finding. It then isn't shrunk, so nothing would ever test the second rule.
  *
  * A finding that has joined keeps its files, and is evidence on its head's page. It isn't shrunk until a run parts them.
  */
@@ -16,6 +15,7 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import type { Failure } from "../triage/failure.ts";
 import { type Harm, isPrivate, WORST_FIRST } from "../triage/harm.ts";
 import { bugOf, keyOf, roleOf } from "../triage/identity.ts";
+import { type SightedRun, Sightings } from "../triage/sightings.ts";
 import { distanceOf } from "../triage/symptoms.ts";
 import { hasEndedEarly, isDecided, type Trial } from "../trial.ts";
 import type { Group } from "./group.ts";
@@ -30,33 +30,24 @@ export function companionsIn(small: WrittenDocument, failures: readonly Failure[
   return new Set(small.workloads.length > 0 ? failures.map(keyOf) : []);
 }
 
+interface Run extends SightedRun {
+  readonly isComplete: boolean;
+}
+
 export class Company {
-  /**
-   * For each bug, the other bugs that occurred in every run that showed it. The second map ignores runs that ended
-   * early.
-   */
-  readonly #inAllRuns = new Map<string, Keys>();
-  readonly #inCompleteRuns = new Map<string, Keys>();
-  /** The number of judged trials, and the number that have shown each key. */
+  readonly #sightings = new Sightings<Run>();
   #trials = 0;
-  readonly #trialsWith = new Map<string, number>();
 
   /**
    * Records which bugs occurred together in a run that wasn't drawn at random, such as a saved scenario or a shrinking
    * step.
    */
-  addRun(run: Trial): void {
-    const keys = new Set(run.failures.map(keyOf));
-    for (const key of keys) {
-      narrow(this.#inAllRuns, key, keys);
-      if (!hasEndedEarly(run) && !run.isCutOff) narrow(this.#inCompleteRuns, key, keys);
-    }
+  addRun(run: Trial, scenario?: string): void {
+    this.#sightings.add({ scenario, isComplete: !hasEndedEarly(run) && !run.isCutOff }, run.failures.map(keyOf));
   }
 
   addTrial(trial: Trial): void {
-    this.addRun(trial);
-    if (isDecided(trial)) this.#trials++;
-    for (const key of new Set(trial.failures.map(keyOf))) this.#trialsWith.set(key, this.#timesSeen(key) + 1);
+    this.addRun(trial, isDecided(trial) ? `trial ${++this.#trials}` : undefined);
   }
 
   /** Returns the finding that a group was merged into, or the group itself if it wasn't merged. */
@@ -69,20 +60,13 @@ export class Company {
   #mayJoin(group: Group, head: Group): boolean {
     const [key, headKey] = [keyOf(group.file.failure), keyOf(head.file.failure)];
     if (key === headKey || group.isNew !== head.isNew) return false;
-    if (!this.#inAllRuns.get(key)?.has(headKey)) return false;
-    if (this.#inCompleteRuns.get(headKey)?.has(key) === false) return false;
-    const isShownByHead = head.companions?.has(key) ?? (head.mayShrink && 2 * this.#timesSeen(headKey) <= this.#trials);
+    const sightings = this.#sightings;
+    if (!sightings.comeTogether(key, headKey, ({ isComplete }, other) => isComplete || other === headKey)) return false;
+    const isShownByHead =
+      head.companions?.has(key) ?? (head.mayShrink && !sightings.isCommon(sightings.runsWith(headKey)));
     const showsHead = group.companions?.has(headKey) ?? roleOf(group.file.failure) !== "crash";
     return isShownByHead && showsHead;
   }
-
-  #timesSeen(key: string): number {
-    return this.#trialsWith.get(key) ?? 0;
-  }
-}
-
-function narrow(common: Map<string, Keys>, key: string, seen: Keys): void {
-  common.set(key, new Set([...(common.get(key) ?? seen)].filter((other) => seen.has(other))));
 }
 
 /**

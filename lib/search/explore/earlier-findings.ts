@@ -52,7 +52,7 @@ export class EarlierFindings {
   listing(failure: Failure): readonly string[] {
     if (this.has(failure)) return [];
     return [...this.records].flatMap(([bug, stored]) =>
-      stored?.key === keyOf(failure) && stored.symptoms?.includes(bugOf(failure)) ? bug : [],
+      stored && (stored.key ?? stored.bug) === keyOf(failure) && stored.symptoms?.includes(bugOf(failure)) ? bug : [],
     );
   }
 

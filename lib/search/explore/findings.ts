@@ -47,7 +47,14 @@ type Origin = { readonly number: number } | { readonly path: string; readonly is
 type Summary = { readonly title: string; readonly harm: Harm };
 type Run = Sighting["run"] & Pick<Group, "hasOtherCrash">;
 
-const failuresOf = (groups: readonly Group[]) => groups.map(({ file }) => file.evidence.failure);
+/**
+ * Returns the failures that count towards a finding's harm besides its own: those of the findings that were merged into
+ * it, and its own panic in a running node, if its scenario shows that panic only at a stop.
+ */
+function furtherFailures({ file, symptoms }: Group, joined: readonly Group[]): Failure[] {
+  const crashes = [...symptoms.values()].filter((one) => roleOf(one) === "crash" && keyOf(one) === keyOf(file.failure));
+  return [...joined.map((other) => other.file.evidence.failure), ...crashes];
+}
 
 /** The bugs that a search has found, each with its scenario file and its page. */
 export class Findings {
@@ -390,7 +397,7 @@ export class Findings {
     const others = this.joinedTo(group);
     // Include the failures of merged findings. They aren't shrunk, so only this finding's runs can show whether traffic
     // alone causes them, which makes them more harmful.
-    const { title, harm } = this.#ownSummaryOf(group, failuresOf(others));
+    const { title, harm } = this.#ownSummaryOf(group, furtherFailures(group, others));
     const harms = [harm, ...others.map((other) => this.#ownSummaryOf(other).harm)];
     return { title, harm: WORST_FIRST.find((one) => harms.includes(one)) ?? harm };
   }
@@ -431,12 +438,12 @@ export class Findings {
     file.writePage({
       ...pageFacts(group),
       joined: { ...group.joined, ...Object.fromEntries(sources) },
-      ofJoined: failuresOf(others),
+      ofJoined: furtherFailures(group, others),
       mayNeed: this.#mayNeed(group),
       linkTo,
     });
     memory?.describeFinding(relative(saved, file.path), {
-      ...this.#ownSummaryOf(group, failuresOf(others)),
+      ...this.#ownSummaryOf(group, furtherFailures(group, others)),
       key: sharedKeyOf(file.failure),
       rest: session.hide(restOf(file.failure)),
       ...(file.mayWritePage && { symptoms: [...symptoms.keys()].sort() }),

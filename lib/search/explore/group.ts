@@ -96,9 +96,11 @@ function costOf({ topology, durationMs }: WrittenDocument, { trace }: Failure): 
   return (topology.validators + topology.executors) * Math.max(durationMs ?? Infinity, atMs - driveAtMs);
 }
 
+const isCrash = (failure: Failure) => roleOf(failure) === "crash";
+
 /** Returns true if another bug has crashed a node in a run. In a repeat, that crash may come before the failure. */
 export function hasOtherCrash(failures: readonly Failure[], own: Failure): boolean {
-  return failures.some((one) => roleOf(one) === "crash" && keyOf(one) !== keyOf(own));
+  return failures.some((one) => isCrash(one) && keyOf(one) !== keyOf(own));
 }
 
 /**
@@ -110,7 +112,10 @@ export function isBetterStart({ run, failures }: Trial, number: number, group: G
   const { file, document, trial, isShrinking } = group;
   if (!run || trial === null || isShrinking) return false;
   const isAlike = hasOtherCrash(failures, file.failure) === group.hasOtherCrash;
-  const own = failures.find((one) => keyOf(one) === keyOf(file.failure)) ?? file.failure;
+  const alike = failures.filter((one) => keyOf(one) === keyOf(file.failure));
+  const own = alike.find(isCrash) ?? alike[0] ?? file.failure;
+  // A panic does more harm in a running node than at a stop, so the scenario should show it there.
+  if (isCrash(own) !== isCrash(file.failure)) return isCrash(own) && !file.isEdited;
   const isCheaper = costOf(run.document, own) < costOf(document, file.failure);
   const [isEarlier, isEasier] = [number < trial, isAlike ? isCheaper : group.hasOtherCrash];
   if ((!isEarlier && !isEasier) || file.isEdited) return false;

@@ -3,7 +3,7 @@
  *
  * The first of these steps that applies gives a failure its identity:
  *
- * 1. An exit is the panic that ended the node's process, or else an exit of its own.
+ * 1. An exit is the panic that ended the node's process, or else an exit of its own, with the node's last message.
  * 2. A logged panic is that panic.
  * 3. Lateness is a symptom. It belongs to the node at fault, with the warning or the fault that came before.
  * 4. Anything else is a broken rule, with one failure for each variant.
@@ -26,7 +26,7 @@ import { findWindow } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
 import { complaintIn, stemOf } from "../../model/evidence/log-groups.ts";
 import { fingerprint, wholeWords } from "../../model/evidence/text.ts";
-import { plainLine } from "../../model/logs/log-text.ts";
+import { plainLine, shortened } from "../../model/logs/log-text.ts";
 import type { UsualError } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Violation } from "../../model/verdict.ts";
@@ -34,7 +34,21 @@ import { brokenEnd, labelOf } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { busyBefore, cluesOf } from "../generate/actions.ts";
 import { answerName, type Failure, type Trace, violationsOf } from "./failure.ts";
-import { bugOf, checkOf, type Identity, panicOf, roleOf, type Variant, variantName, variantOf } from "./identity.ts";
+import {
+  bugOf,
+  checkOf,
+  type Exit,
+  type Identity,
+  type Panic,
+  panicOf,
+  restOf,
+  roleOf,
+  type Variant,
+  variantName,
+  variantOf,
+} from "./identity.ts";
+import { type Logs, lastMessage } from "./log-clues.ts";
+import { lossIn } from "./losses.ts";
 import { storyOf } from "./story.ts";
 
 /** The evidence from a failed run. */
@@ -46,6 +60,7 @@ export interface Remains {
   /** The warnings and errors of all nodes. */
   readonly complaints: Iterable<Logged>;
   readonly usualErrors: readonly UsualError[];
+  readonly logs?: Logs;
 }
 
 /** A node's warning is unusual if it logs it this many times as often as the others do. */
@@ -78,10 +93,13 @@ const ASTRAY: Readonly<Partial<Record<Cause, string>>> = {
 const INNOCENT: readonly Cause[] = ["fault", "away", "ahead", "not-joined"];
 
 type LoggedPanic = EventOf<"log.panicked">;
+type PanicText = Pick<LoggedPanic, "location" | "message">;
 
 /** One cause of a failure, with the evidence that was found on the way to it. */
 interface Traced extends Trace {
   readonly identity: Identity;
+  /** The violation that shows the cause, if the cause comes from a single one. */
+  readonly shownBy?: Violation | undefined;
 }
 
 /** A failure, and the judgement that it comes from. */
@@ -103,7 +121,7 @@ export function traced(failures: readonly Failure[], remains: Remains): readonly
     const own = { failure, judged, violations: violationsOf(judged, failure.finding, remains), remains };
     return causesOf(own, warningsOf).map((cause) => withEvidence(cause, own));
   });
-  const idOf = (one: Failure) => `${checkOf(one)} ${bugOf(one)} ${panicOf(one)?.rest} ${one.trace?.known}`;
+  const idOf = (one: Failure) => `${checkOf(one)} ${bugOf(one)} ${restOf(one)} ${one.trace?.known}`;
   return [...Map.groupBy(all, idOf).values()].flatMap(merged);
 }
 
@@ -127,12 +145,9 @@ function causesOf(own: Case, warningsOf: (node: string) => Warnings): readonly T
   const { judged, violations } = own;
   const exits = hasTrait("forbidsExits")(judged) ? exitsOf(own) : [];
   if (exits.length > 0) return exits;
-  const panics = violations.filter(({ kind }) => kind === "panic");
-  if (panics.length > 0) {
-    return panics.map(({ node, atMs, fields: { location, message } }) =>
-      panicTrace(node, atMs, location ? String(location) : undefined, String(message)),
-    );
-  }
+  const panics = violations.filter(({ kind }) => findRule(kind)?.class === "panic");
+  if (panics.length > 0)
+    return panics.map((one) => ({ ...panicTrace(one.node, one.atMs, loggedIn(one)), ...formOf(one, judged) }));
   const [first] = violations;
   if (hasTrait("seesSymptoms")(judged) && (first?.lateSinceMs !== undefined || !first)) {
     // Report the check's rule violations separately, so that a delay doesn't hide them.
@@ -153,14 +168,37 @@ function exitsOf({ failure, judged, remains }: Case): readonly Traced[] {
   return exits.filter((one) => panicOf(one) || !isEcho(one));
 }
 
-/** Returns one cause for each variant among the violations. */
+/** Returns one cause for each variant among the violations, and for each different crash at a stop. */
 function brokenRules(violations: readonly Violation[], own: Case): readonly Traced[] {
-  const byVariant = Map.groupBy(violations, (one) => variantNameOf(one, own));
-  return [...byVariant.values()].map(([first]) => ({
-    identity: { kind: "rule", variant: named(first, own).variant },
-    node: first?.node,
-    atMs: first?.atMs,
-  }));
+  const causes = violations.map((one): Traced => {
+    const atStop = crashAtStop(one);
+    const identity = { kind: "rule", variant: named(one, own).variant, ...(atStop && { atStop }) } as const;
+    return { identity, node: one.node, atMs: one.atMs, shownBy: one, ...(atStop && formOf(one, own.judged)) };
+  });
+  const idOf = ({ identity }: Traced) => `${variantName({ ...own.failure, identity })} ${restOf({ identity })}`;
+  return [...Map.groupBy(causes, idOf).values()].flatMap((alike) => alike.slice(0, 1));
+}
+
+function crashAtStop(violation: Violation): Panic | Exit | undefined {
+  const { kind, fields } = violation;
+  if (findRule(kind)?.class === "panic at stop") return panicIdentity(loggedIn(violation));
+  if (findRule(kind)?.class !== "exit at stop") return undefined;
+  return { kind: "exit", said: fewPlainWords(String(fields["afterPanic"] ?? "")) };
+}
+
+function loggedIn({ fields: { location, message } }: Violation): PanicText {
+  return { location: location ? String(location) : undefined, message: String(message) };
+}
+
+/**
+ * Marks the second form of a panic whose message has several lines. The node's log event has the whole message, with
+ * escaped line breaks. Its plain report yields only the first line, and may lack the location.
+ */
+function formOf(panic: Violation, { violations = [] }: JudgedExpectation): Pick<Trace, "isShortForm"> {
+  const { location, message } = loggedIn(panic);
+  const isFuller = (other: PanicText) =>
+    other.message.startsWith(`${message}\\n`) && (location ?? other.location) === other.location;
+  return violations.some((one) => one.node === panic.node && isFuller(loggedIn(one))) ? { isShortForm: true } : {};
 }
 
 /** Traces a failure whose check reports no violations, only a limit that was exceeded. The diagnosis names the node. */
@@ -199,13 +237,13 @@ function digestOfWords({ summary, findings, details }: JudgedExpectation): strin
 }
 
 /** Returns the failure for one cause, with the evidence that its report page and shrinking need. */
-function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
+function withEvidence({ identity, shownBy, ...found }: Traced, own: Case): Failure {
   const { judged, violations, remains } = own;
   const failure = { ...own.failure, identity };
   const role = roleOf(failure);
   const hasVariant = (one: Violation) => variantNameOf(one, own) === variantName(failure);
   const alike = role === "proof" ? violations.filter(hasVariant) : violations;
-  const violation = alike.find(({ node }) => node === found.node) ?? alike[0];
+  const violation = shownBy ?? alike.find(({ node }) => node === found.node) ?? alike[0];
   const { title, isPeriodic } = named(violation, own);
 
   // The failure's summary and action hints describe only its first violation, so compute them anew for a later one.
@@ -219,6 +257,12 @@ function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
 
   const isAnswer = role === "proof" && Number(violation?.fields["status"]) >= 400;
   const crash = violation && crashBehind(violation, remains);
+  // A check that fails as a whole has no violation for this failure, unless one of its violations has the same signature.
+  const variant = variantOf(failure);
+  const hasWay = ({ kind, fields }: Violation) =>
+    variant?.by === "way" && findRule(kind)?.signature?.(fields) === variant.way;
+  const shown = violation ? alike : (judged.violations ?? []).filter(hasWay);
+  const loss = lossIn(shown, remains.history);
   const texts = separateViolations(judged) ? violations.map(({ text }) => text) : judged.findings;
   return {
     ...failure,
@@ -226,7 +270,8 @@ function withEvidence({ identity, ...found }: Traced, own: Case): Failure {
     ...((actions || busy.length > 0) && { actions: { ...actions, alike: ofSiblings, busy } }),
     trace: {
       ...found,
-      ...(violation && factsOf(violation)),
+      ...(shown[0] && factsOf(violation ?? shown[0])),
+      ...(loss && { loss }),
       ...(isAnswer && { answers: alike.map(answerName) }),
       ...(crash && { endedBy: panicOf(crash) }),
       title: found.title ?? crash?.title ?? title,
@@ -259,7 +304,7 @@ function crashBehind({ kind, node, atMs = 0, lateSinceMs }: Violation, remains: 
 function factsOf({ kind, fields: { template, flaw, endsService } }: Violation): Trace {
   return {
     rule: kind,
-    ...(kind === "log-error" && { stem: stemOf(String(template)) }),
+    ...(findRule(kind)?.class === "logged error" && { stem: stemOf(String(template)) }),
     ...(typeof flaw === "string" && { flaw }),
     ...(endsService === true && { endsService }),
   };
@@ -338,22 +383,29 @@ function leftBehind({ nodes, faults }: History): Pick<Culprit, "cause" | "node" 
 
 const isNodeAtFault = ({ node, cause }: Culprit) => node !== null && !INNOCENT.includes(cause);
 
-function panicTrace(node: string | undefined, atMs: number | undefined, location: string | undefined, message: string) {
-  const place = location === undefined ? "" : ` in ${location}`;
-  const start = wholeWords(fingerprint(message), NAME_CHARACTERS);
-  const inName = plainWords(start);
-  const further = plainWords(message).filter((word) => !inName.includes(word));
-  // Keep the message's last words too, because a chain of errors ends with its root cause. Skip them if the message is
-  // truncated, because the cut varies with the length of its ids.
-  const last = message.endsWith("...") ? [] : further.slice(REST_WORDS.first).slice(-REST_WORDS.last);
-  const rest = [...further.slice(0, REST_WORDS.first), ...last].join(" ");
+function panicTrace(node: string | undefined, atMs: number | undefined, { location, message }: PanicText): Traced {
   return {
-    identity: { kind: "panic", location, start, ...(rest !== "" && { rest }) },
+    identity: panicIdentity({ location, message }),
     title: panicTitle({ location: location ?? null, message }),
-    symptom: `${node ?? "a node"} panicked${place}: ${message}`,
+    symptom: `${node ?? "a node"} panicked${location === undefined ? "" : ` in ${location}`}: ${message}`,
     node,
     atMs,
-  } satisfies Traced;
+  };
+}
+
+function panicIdentity({ location, message }: PanicText): Panic {
+  const start = wholeWords(fingerprint(message), NAME_CHARACTERS);
+  const rest = fewPlainWords(message, plainWords(start));
+  return { kind: "panic", location, start, ...(rest !== "" && { rest }) };
+}
+
+/** Returns the words that tell a message from others. @param inName the words to leave out */
+function fewPlainWords(message: string, inName: readonly string[] = []): string {
+  const words = plainWords(message).filter((word) => !inName.includes(word));
+  // Keep the message's last words too, because a chain of errors ends with its root cause. Skip them if the message is
+  // truncated, because the cut varies with the length of its ids.
+  const last = message.endsWith("...") ? [] : words.slice(REST_WORDS.first).slice(-REST_WORDS.last);
+  return [...words.slice(0, REST_WORDS.first), ...last].join(" ");
 }
 
 /**
@@ -366,7 +418,8 @@ function plainWords(message: string): readonly string[] {
 }
 
 /** An exit is named after the panic that ended the node's process. It counts as a known bug if that panic does. */
-function exitTrace(exit: EventOf<"node.ended">, { events, expectations }: Remains): Traced {
+function exitTrace(exit: EventOf<"node.ended">, remains: Remains): Traced {
+  const { events, expectations } = remains;
   const { node, t: atMs } = exit;
   const born = events.find((one) => one.type === "node.started" && one.node === node && one.start === exit.start);
   const from = Math.max(born?.t ?? 0, atMs - DYING_MS);
@@ -382,11 +435,22 @@ function exitTrace(exit: EventOf<"node.ended">, { events, expectations }: Remain
   // panic.
   const isAtOnce = fatal.some(({ at = atMs, lastAt = at }) => atMs - lastAt < GRACES.exit.ms);
   if (!panic || (OTHER_SIGNALS.includes(exit.signal ?? "") && !isAtOnce))
-    return { identity: { kind: "exit" }, node, atMs };
+    return exitWithoutPanic(exit, born?.t ?? 0, remains);
+  return { ...panicTrace(node, atMs, panic), isFatal: true, ...(!isNew(panic) && { known: true }) };
+}
+
+/** Many bugs end a node with the same signal or exit code, so this adds all else that is known about the exit. */
+function exitWithoutPanic(exit: EventOf<"node.ended">, bornAt: number, { events, logs }: Remains): Traced {
+  const { node, t: atMs, start, signal, cause } = exit;
+  const isOwnChoice = !OTHER_SIGNALS.includes(signal ?? "");
+  const message = logs && lastMessage(logs, node, { from: bornAt, to: atMs }, isOwnChoice);
+  const hasAnswered = events.some((one) => one.type === "node.answered" && one.node === node && one.start === start);
+  const circumstance = cause === "memory" ? "out of memory" : hasAnswered ? undefined : "while it starts";
   return {
-    ...panicTrace(node, atMs, panic.location, panic.message),
-    isFatal: true,
-    ...(!isNew(panic) && { known: true }),
+    identity: { kind: "exit", said: fewPlainWords(message ?? ""), circumstance },
+    ...(message && { symptom: `${node} ended after the message: ${shortened(message)}` }),
+    node,
+    atMs,
   };
 }
 

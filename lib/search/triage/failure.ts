@@ -4,7 +4,6 @@ import { failedCheck } from "../../model/evidence/folds/steps.ts";
 import { Excuses } from "../../model/evidence/judgement/excuses.ts";
 import { ownFingerprint } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import { isExpectationThat } from "../../model/traits.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { brokenLimits, unequalMetrics } from "../../report/metrics.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
@@ -27,7 +26,8 @@ import {
   withFormerName,
 } from "./identity.ts";
 import type { LogClues } from "./log-clues.ts";
-import { NOTICE_MS, type Story } from "./story.ts";
+import type { Loss } from "./losses.ts";
+import type { Story } from "./story.ts";
 
 /** One way in which a run failed. */
 export interface Failure extends Identified {
@@ -63,6 +63,10 @@ export interface Trace {
   readonly flaw?: string | undefined;
   /** Set if the failure is a service that ended while its node ran on. */
   readonly endsService?: true;
+  /** Set if the failure shows that a node has lost blocks after its disk was full. */
+  readonly loss?: Loss | undefined;
+  /** Set if the node has also printed this panic in a fuller form, with its location or all its lines. */
+  readonly isShortForm?: true;
   /** The kind of the first violation, and the most specific description of it. */
   readonly rule?: string | undefined;
   readonly symptom?: string | undefined;
@@ -107,44 +111,6 @@ export function isSame(failure: Failure, wanted: Failure): boolean {
   if (restOf(wanted) !== undefined) return restOf(failure) === restOf(wanted);
   const warning = troubleOf(wanted)?.warning;
   return warning === undefined || failure.trace?.signs?.includes(warning) === true;
-}
-
-/** A network recovers from a crash within this time. */
-const AFTERMATH_MS = 120_000;
-
-/** A crash explains the trouble that begins soon after it, and all trouble of the crashed node until it restarts. */
-function explains({ trace: crash }: Failure, { trace: symptom }: Failure): boolean {
-  const { node, atMs, story } = symptom ?? {};
-  if (node !== undefined && node !== crash?.node) return false;
-  if (atMs === undefined || crash?.atMs === undefined) return true;
-  const isStillBroken = node !== undefined && (story?.restartedAt ?? 0) <= crash.atMs;
-  return atMs >= crash.atMs - NOTICE_MS && (isStillBroken || atMs <= crash.atMs + AFTERMATH_MS);
-}
-
-/**
- * Returns one failure for each new bug of a run:
- *
- * 1. Each crash and each broken rule counts, unless it is the exit that a known panic caused.
- * 2. Each disagreement about a final block counts.
- * 3. Any other symptom counts only if no crash explains it. Then the first symptom of each node counts, and the first
- *    one of the whole network that began well before all of those.
- * 4. If several failures are the same bug, the one that ended its node stands for them.
- */
-export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
-  const { symptom = [], crash = [] } = Object.groupBy(failures, roleOf);
-  const forks = symptom.filter(({ expectation: kind }) => isExpectationThat("forbidsForks")({ kind }));
-  const followsCrash = (failure: Failure) => crash.some((other) => explains(other, failure));
-  // Always keep a disagreement about a final block, because no crash can explain it.
-  const open = [...forks, ...symptom.filter((one) => !forks.includes(one) && !followsCrash(one))];
-  const placed = open.filter(({ trace }) => trace?.node !== undefined);
-  const ofNodes = placed.filter((one, i) => placed.findIndex(({ trace }) => trace?.node === one.trace?.node) === i);
-  // One node's trouble doesn't explain network-wide trouble that began well before it.
-  const comesFirst = ({ trace }: Failure) =>
-    placed.every((other) => (trace?.atMs ?? Infinity) < (other.trace?.atMs ?? 0) - NOTICE_MS);
-  const kept = [...ofNodes, open.find(comesFirst), ...forks];
-  const main = failures.filter((one) => (symptom.includes(one) ? kept.includes(one) : !one.trace?.known));
-  const fatalFirst = [...main.filter(({ trace }) => trace?.isFatal), ...main];
-  return main.filter((one) => fatalFirst.find((other) => isSameBug(one, other)) === one);
 }
 
 /** Names a wrong answer by its request and its status, which stay the same if a build rewords the message. */

@@ -23,10 +23,13 @@ export interface Panic {
 }
 
 /** A node ends without a panic, or a network doesn't form. */
-interface Exit {
+export interface Exit {
   readonly kind: "exit";
   /** The reason without numbers and ids, if a node ended at its start. */
   readonly atStart?: string | undefined;
+  /** The words of the node's last message. Empty if it left none, and absent if nobody has looked for one. */
+  readonly said?: string | undefined;
+  readonly circumstance?: "while it starts" | "out of memory" | undefined;
 }
 
 interface BrokenRule {
@@ -35,6 +38,8 @@ interface BrokenRule {
   readonly variant?: Variant | undefined;
   /** The digest of a custom check's words, if the check names no rule. Only those words tell its bugs apart. */
   readonly rest?: string | undefined;
+  /** The crash of a node that was asked to stop. It doesn't disturb the run, so it counts only as a broken rule. */
+  readonly atStop?: Panic | Exit | undefined;
 }
 
 export type Variant =
@@ -99,13 +104,29 @@ export function roleOf({ identity }: Pick<Identified, "identity"> = {}): Role {
   return ROLES[identity?.kind ?? "rule"];
 }
 
-export function panicOf({ identity }: Pick<Identified, "identity"> = {}): Panic | undefined {
-  return identity?.kind === "panic" ? identity : undefined;
+/** Returns a failure's crash, even if it came while the node was stopping. */
+export function crashOf({ identity }: Pick<Identified, "identity"> = {}): Panic | Exit | undefined {
+  if (identity?.kind === "rule") return identity.atStop;
+  return identity?.kind === "symptom" ? undefined : identity;
+}
+
+export function panicOf(failure?: Pick<Identified, "identity">): Panic | undefined {
+  const crash = crashOf(failure);
+  return crash?.kind === "panic" ? crash : undefined;
 }
 
 /** Returns the part of a failure's message that its name leaves out, and that tells bugs of one name apart. */
 export function restOf({ identity }: Pick<Identified, "identity">): string | undefined {
-  return identity?.kind === "panic" || identity?.kind === "rule" ? identity.rest : undefined;
+  if (identity?.kind === "panic") return identity.rest;
+  return detailsOf({ identity }) ?? (identity?.kind === "rule" ? identity.rest : undefined);
+}
+
+/** Returns what tells two crashes apart if they are named only after their signal, exit code or source line. */
+export function detailsOf(failure?: Pick<Identified, "identity">): string | undefined {
+  const crash = crashOf(failure);
+  if (failure?.identity?.kind === "panic") return undefined;
+  if (crash?.kind === "panic") return `${crash.start} ${crash.rest ?? ""}`.trim();
+  return crash?.said === undefined ? undefined : [crash.circumstance, crash.said].filter(Boolean).join(": ");
 }
 
 export function variantOf({ identity }: Pick<Identified, "identity">): Variant | undefined {
@@ -145,7 +166,7 @@ function ownName(failure: Identified): string {
   const { identity } = failure;
   switch (identity?.kind) {
     case "panic":
-      return `panic${identity.location === undefined ? "" : ` in ${identity.location}`}: ${identity.start}`;
+      return panicName(identity);
     case "exit":
       return identity.atStart === undefined ? checkOf(failure) : `a node ends at its start: ${identity.atStart}`;
     case "rule":
@@ -155,6 +176,10 @@ function ownName(failure: Identified): string {
     default:
       return checkOf(failure);
   }
+}
+
+function panicName({ location, start }: Panic): string {
+  return `panic${location === undefined ? "" : ` in ${location}`}: ${start}`;
 }
 
 /** Returns the name of a broken rule that has a variant. */
@@ -182,20 +207,19 @@ export function keyOf(failure: Identified): string {
 export function sharedKeyOf(failure: Identified): string | undefined {
   if (failure.isWithoutRestart) return bugOf(failure);
   if (troubleOf(failure)) return symptomKey(failure);
-  const variant = variantOf(failure);
+  const [panic, variant] = [panicOf(failure), variantOf(failure)];
+  // A panic at a stop is the same bug as that panic in a running node.
+  if (panic && variant) return panicName(panic);
   return variant?.by === "way" && variant.isOneRule ? checkOf(failure) : undefined;
 }
 
-/**
- * Returns true if two failures are the same bug. Panics on one source line share a name, so their messages must match
- * too.
- */
+/** Returns true if two failures are the same bug. Crashes can share a name, so their messages must match too. */
 export function isSameBug(first: Identified, second: Identified): boolean {
-  return bugOf(first) === bugOf(second) && panicOf(first)?.rest === panicOf(second)?.rest;
+  return bugOf(first) === bugOf(second) && restOf(first) === restOf(second);
 }
 
-export function isSamePanic(first: Panic, second: Panic | undefined): boolean {
-  return first.location === second?.location && first.start === second?.start && first.rest === second.rest;
+export function isSamePanic(first: Panic | undefined, second: Panic | undefined): boolean {
+  return !!first && first.location === second?.location && first.start === second?.start && first.rest === second.rest;
 }
 
 /** Returns a failure with its current identity, and also with its identity in earlier versions if that differs. */
@@ -224,7 +248,7 @@ export const STORED_MATCHES: readonly ((stored: StoredIdentity, failure: Identif
   ({ bug }, failure) => roleOf(failure) === "symptom" && wasSymptomNamed(bug, failure),
   // Match a panic that an edit of the node's source has moved to another line.
   ({ bug, rest }, failure) =>
-    (rest === undefined || rest === panicOf(failure)?.rest) &&
+    (rest === undefined || rest === restOf(failure)) &&
     portable(bug) === portable(bugOf(failure)) &&
     (!GENERIC_PANIC.test(bug) || namesError(bug, rest)),
 ];

@@ -209,6 +209,33 @@ export function lastWords(logs: Logs, node: string, until: number, toPanic: bool
   return { logLines: panic?.lines ?? recent, ...(panic && { backtrace: backtraceIn(panic.report) }) };
 }
 
+/** Matches the plain lines with which a program, Rust's runtime or the C library give up. */
+const GIVING_UP = /error|fatal|abort|fail|corrupt|overflow|invalid|double free|terminate called|what\(\)/i;
+/** A node that exits because of an error does so within this time. */
+const EXITING_MS = 5_000;
+
+/**
+ * Returns the message with which a node's process ended; undefined if its log ends with ordinary lines.
+ * @param life the times of the process's start and exit
+ * @param isOwnChoice false if a signal such as SIGSEGV killed the node, so that a logged error came only by chance
+ */
+export function lastMessage(logs: Logs, node: string, life: { from: number; to: number }, isOwnChoice: boolean) {
+  let last: { plain?: string; error?: string } = {};
+  for (const { t, text } of timedLines(logs, node)) {
+    if (t > life.to) break;
+    const entry = entryIn(text);
+    if (entry?.level === "other" || (entry && t < life.from)) last = {};
+    else if (!entry && GIVING_UP.test(text) && !STACK_LINE.test(text)) last.plain = text;
+    else if (entry?.level === "error" && isOwnChoice && t >= life.to - EXITING_MS) {
+      // Keep the first error, because later ones are usually its consequences.
+      if (!logs.usualErrors.some(({ pattern }) => pattern.test(entry.message))) last.error ??= entry.message;
+    }
+  }
+  return last.plain ?? last.error;
+}
+
+const STACK_LINE = /^\s+(?:\d+:|at) /;
+
 /** Matches the stack frames of Rust's standard library and common frameworks, which say nothing about the node. */
 const FOREIGN_FRAME =
   /^(?:<?&?(?:mut )?(?:std|core|alloc|tokio|futures\w*|tracing\w*|tower\w*|hyper\w*|axum\w*)::|<\w as |_|rust_|<unknown>|start_thread|clone3?$|main$)|_hook\b/;

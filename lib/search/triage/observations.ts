@@ -3,9 +3,21 @@
 import { wholeWords } from "../../model/evidence/text.ts";
 import { BROKEN, type Disagreement, type Fact } from "../observed.ts";
 import { hasEndedEarly, type Symptom, type Trial } from "../trial.ts";
-import { type Failure, mainFailures } from "./failure.ts";
-import { bugOf, GENERIC_PANIC, leadingFolders, nameInRuns, panicOf, portable, roleOf } from "./identity.ts";
+import type { Failure } from "./failure.ts";
+import {
+  bugOf,
+  crashOf,
+  detailsOf,
+  GENERIC_PANIC,
+  leadingFolders,
+  nameInRuns,
+  panicOf,
+  portable,
+  roleOf,
+} from "./identity.ts";
 import type { Lead } from "./lead.ts";
+import { exceeds } from "./losses.ts";
+import { mainFailures } from "./symptoms.ts";
 
 export interface Observation {
   readonly topic: Fact["topic"] | Disagreement["topic"] | "finding" | "known bug" | "operation" | "lead";
@@ -24,8 +36,9 @@ const SUBJECT_CHARACTERS = 120;
 /** Returns the name that the table stores for an observation, and that `--accept` takes. */
 export function nameOf({ topic, subject, rest, failure }: Omit<Observation, "value">): string {
   const folders = leadingFolders(panicOf(failure)?.location ?? "");
-  const details = `${folders && ` [in ${folders}]`}${failure?.trace?.isFatal ? " [fatal]" : ""}`;
-  return `${topic} ${wholeWords(subject, SUBJECT_CHARACTERS)}${rest ? ` ${rest}` : ""}${details}`;
+  const details = [detailsOf(failure), folders && `in ${folders}`, failure?.trace?.isFatal && "fatal"];
+  const inBrackets = details.flatMap((one) => (one ? `[${one}]` : []));
+  return [topic, wholeWords(subject, SUBJECT_CHARACTERS), ...(rest ? [rest] : []), ...inBrackets].join(" ");
 }
 
 /** Returns true if an observation fails a comparison when only the new build shows it. */
@@ -38,7 +51,9 @@ export function isFault({ topic, value }: Observation): boolean {
 export function hasManyCauses(observation: Observation): boolean {
   const { topic, subject, failure, lead } = observation;
   const isDelay = roleOf(failure) === "symptom" || lead?.kind === "tolerance";
-  return isFault(observation) && (topic === "operation" || isDelay || GENERIC_PANIC.test(subject));
+  const crash = crashOf(failure);
+  const isSilentCrash = crash?.kind === "exit" && crash.said === "";
+  return isFault(observation) && (topic === "operation" || isDelay || isSilentCrash || GENERIC_PANIC.test(subject));
 }
 
 /** Updates a name from older pipelines and records, which say `known fault` for `known bug`. */
@@ -51,7 +66,7 @@ export function isAccepted(written: string, accept: readonly string[]): boolean 
   // An accepted name also matches its more specific variants, so that names from earlier versions still work.
   const covers = (one: string) =>
     name === one ||
-    (one.startsWith("finding panic") && name.startsWith(`${one} [`)) ||
+    (one.startsWith("finding ") && name.startsWith(`${one} [`)) ||
     (/^finding (?!panic$)[\w-]+( \(.*\))?$/.test(one) && name.startsWith(`${one}: `));
   return accept
     .map(currentName)
@@ -63,7 +78,8 @@ export function findingNamed(bug: string, rest?: string): Observation {
 }
 
 export function findingOf(failure: Failure): Observation {
-  return { ...findingNamed(bugOf(failure), panicOf(failure)?.rest), failure };
+  const { identity } = failure;
+  return { ...findingNamed(bugOf(failure), identity?.kind === "panic" ? identity.rest : undefined), failure };
 }
 
 export function leadSubject({ id }: Pick<Lead, "id">): Observation {
@@ -142,11 +158,20 @@ function lacksPlaceOf(observation: Observation, trial: Trial, first: Trial): boo
   return placesIn(trial).size < placesIn(first).size;
 }
 
+/** Returns true if `trial` has lost blocks after a full disk, but so few that it lacks the bug which `first` shows. */
+export function losesLess(observation: Observation, trial: Trial, first: Trial): boolean {
+  const others = trial.failures.flatMap(({ trace }) => trace?.loss ?? []);
+  return first.failures.some(
+    (one) => one.trace?.loss && nameOf(findingOf(one)) === nameOf(observation) && exceeds(one.trace.loss, others),
+  );
+}
+
 /** Returns a test of whether a run shows an observation. @param first the run that showed the observation first */
 export function showing(observation: Observation, first: Trial): Symptom {
   return (trial) => {
     const shown = shownIn(trial);
-    if (shown.has(observation)) return !lacksPlaceOf(observation, trial, first);
+    if (shown.has(observation))
+      return !lacksPlaceOf(observation, trial, first) && !losesLess(observation, trial, first);
     if (observation.value !== "") return shown.of(observation).length > 0 ? false : undefined;
     if (!wasJudged(trial) || trial.run?.coverage.undecided.includes(observation.failure?.expectation ?? ""))
       return undefined;

@@ -33,8 +33,6 @@ export interface Story {
   readonly timeline: readonly Moment[];
   /** True if any node had restarted or joined late. */
   readonly isAfterRestart: boolean;
-  /** True if a fault had filled the node's disk. */
-  readonly isAfterFullDisk?: boolean;
   /** When the node last restarted before the failure. Absent if it never did. */
   readonly restartedAt?: number | undefined;
   /** Set if the run restarted this node after one of its requests had triggered a known panic. */
@@ -97,10 +95,6 @@ export function storyOf(
     triggers: triggers.filter((one, i) => triggers.findLastIndex(({ name }) => name === one.name) === i),
     timeline: happenings.flatMap(({ t, text }) => (text === "" ? [] : { t, text })).slice(-MAX_MOMENTS),
     isAfterRestart: starts.length > 0,
-    isAfterFullDisk: history.faults.some(
-      ({ kind, targets, inForce }) =>
-        faultHas(kind, "fillsDisk") && targets.includes(node ?? "") && (inForce?.from ?? Infinity) < until,
-    ),
     restartedAt: own && own.start > 1 ? own.t : undefined,
     revived: revival(node === undefined ? starts.at(-1) : own, past),
     isAfterRequest: request !== undefined,

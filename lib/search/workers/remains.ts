@@ -45,9 +45,9 @@ export function tracedFailures(
   const complaints = [...complaintsIn(folder, events)];
   const history = foldHistory({ plan, events, occupancy: lotteryOf(nodeKind, plan) });
   const { usualErrors = [] } = nodeKind.program;
-  const remains = { plan, events, expectations: report.expectations, history, complaints, usualErrors };
-  const all = unstarted ? failures : traced(failures, remains);
   const logs = logsOf(folder, events, usualErrors);
+  const remains = { plan, events, expectations: report.expectations, history, complaints, usualErrors, logs };
+  const all = unstarted ? failures : traced(failures, remains);
   return all.map(({ trace, ...failure }) =>
     trace ? { ...failure, trace: withLogs(trace, roleOf(failure), all, logs) } : failure,
   );

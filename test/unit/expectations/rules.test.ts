@@ -20,8 +20,8 @@ test("an id belongs to one rule, unless checks share that rule on purpose", () =
 
 test("a search finds each check's rules by their ids, with the same title and harm in every check", () => {
   const readBySearch = (rule: Rule | undefined) => {
-    const { impact, title, signature, lead, isPeriodic, isUnanswered, isUntested } = rule ?? {};
-    return { impact, title, signature, lead, isPeriodic, isUnanswered, isUntested };
+    const ofOneCheck = ["explanation", "fields", "partOf", "metric", "isWarning"];
+    return Object.fromEntries(Object.entries(rule ?? {}).filter(([key]) => !ofOneCheck.includes(key)));
   };
   for (const [id, rule] of listed) {
     assert.ok(findRule(id), `lib/expectations/all-rules.ts lacks ${id}`);
@@ -52,6 +52,12 @@ test("every rule has an explanation, and a title unless it is a warning or stand
     "unexpected-exit",
     "usage-too-high",
   ]);
+});
+
+test("a rule's causes are rules", () => {
+  const causes = listed.flatMap(([, { causedBy = {} }]) => Object.keys(causedBy));
+  assert.ok(causes.length > 0);
+  for (const cause of causes) assert.ok(findRule(cause), cause);
 });
 
 test("a kind of violation that only a custom check reports has no rule", () => {

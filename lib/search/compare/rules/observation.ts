@@ -22,6 +22,7 @@ import {
   findingOf,
   hasManyCauses,
   isFault,
+  losesLess,
   nameOf,
   type Observation,
   showing,
@@ -289,7 +290,8 @@ export class ObservationQuestion implements Question {
         shows(trial);
       const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
       const own = tallyOf(repeats, shows);
-      const other = tallyOf(table.resultsOf(scenario, otherSide), showsAlike);
+      const showsAsMuch = (trial: Trial) => !losesLess(observation, trial, first) && showsAlike(trial);
+      const other = tallyOf(table.resultsOf(scenario, otherSide), showsAsMuch);
       const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
       const tries = { own: own.tries, other: other.tries };
       return { ...found, ...counts, shared: other.failed, tries, showings: [first, ...repeats.filter(shows)] };

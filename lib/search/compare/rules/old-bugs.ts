@@ -2,11 +2,9 @@
  * Recognises bugs of the old build that appear under a different name when the old build reruns the scenario. Otherwise
  * each such bug of a real node would leave a comparison inconclusive.
  */
-import { chainRules } from "../../../expectations/chain-rules.ts";
-import { noContradiction } from "../../../expectations/no-contradiction.ts";
 import { isExpectationThat } from "../../../model/traits.ts";
 import type { Failure } from "../../triage/failure.ts";
-import { roleOf, variantOf } from "../../triage/identity.ts";
+import { roleOf } from "../../triage/identity.ts";
 import type { Observation } from "../../triage/observations.ts";
 import { isSymptomOf } from "../../triage/symptoms.ts";
 import type { Trial } from "../../trial.ts";
@@ -30,23 +28,13 @@ export function isOfOldNode(observation: Observation, trial: Trial): boolean {
   return isEnd(failure) || trial.failures.some((one) => isEnd(one) && isSymptomOf(failure, one));
 }
 
-/** Returns true if a node whose disk was full reports a block that it hasn't stored, or lacks it after a restart. */
-function showsUnstoredBlocks(failure: Failure): boolean {
-  if (!failure.trace?.story?.isAfterFullDisk) return false;
-  const variant = variantOf(failure);
-  if (failure.expectation === noContradiction.kind) return variant?.by === "way" && variant.way === "block";
-  return (
-    failure.expectation === chainRules.kind &&
-    ["height-fell-over-restart", "final-block-fell-back"].includes(failure.finding)
-  );
-}
-
 /**
  * Returns true if the same node has lost blocks in both runs of a scenario that fills a disk. Chance decides whether a
  * run sees the loss before or after the node's restart, so one bug fails either of two checks.
  */
 export function losesWritesAlike({ failure }: Observation, control: Trial): boolean {
-  const node = failure?.trace?.node;
-  if (!failure || node === undefined || !showsUnstoredBlocks(failure)) return false;
-  return control.failures.some((one) => one.trace?.node === node && showsUnstoredBlocks(one));
+  const { node, loss } = failure?.trace ?? {};
+  return (
+    node !== undefined && loss !== undefined && control.failures.some(({ trace }) => trace?.loss && trace.node === node)
+  );
 }

@@ -103,6 +103,36 @@ test("two findings merge if the first one's shrunk scenario shows both bugs, and
   assert.deepEqual(findings.unshrunk, [findings.named("b")]);
 });
 
+const PANIC = { kind: "panic", location: "a.rs:1", start: "gone" } as const;
+const RUNNING = { expectation: "log-errors", finding: "", summary: "", ...caused({ identity: PANIC }) };
+const AT_STOP = {
+  expectation: "clean-stop",
+  finding: "panic-at-stop",
+  summary: "",
+  ...caused({ identity: { kind: "rule", variant: { by: "way", way: "a.rs:1", isOneRule: false }, atStop: PANIC } }),
+};
+
+test("a panic at a stop and in a running node is one finding, which shows the running node, in a later search too", async (t) => {
+  const { findings, names, options } = await search(t);
+  for (const [i, one] of [AT_STOP, RUNNING, AT_STOP].entries())
+    findings.add(ran([one], { ...written.document, durationMs: one === AT_STOP ? 90_000 : 120_000 }), i + 1);
+  assert.deepEqual(names(), ["panic in a.rs:1: gone"]);
+
+  const next = new Findings(options);
+  const { file } = must(findings.named("panic in a.rs:1: gone"), "the finding");
+  next.addSaved([savedRun(file.path, ran([RUNNING]), options)]);
+  assert.equal(next.isNew(ran([AT_STOP])), false);
+});
+
+test("a shrunk finding about a panic at a stop gets the harm of a crash once a running node has that panic", async (t) => {
+  const { findings, finish } = await search(t);
+  await finish(() => [AT_STOP]);
+  const harms = () => [...findings.groups.values()].map((group) => findings.summaryOf(group).harm);
+  assert.deepEqual(harms(), ["rule"]);
+  findings.add(ran([RUNNING]), 2);
+  assert.deepEqual(harms(), ["crash"]);
+});
+
 function cutShort(trial: Trial): Trial {
   const run = must(trial.run, "the run");
   return { ...trial, run: { ...run, coverage: { ...run.coverage, isCut: true } } };

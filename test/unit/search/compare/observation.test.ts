@@ -13,7 +13,7 @@ import { ObservationQuestion, observationKey } from "../../../../lib/search/comp
 import { Seen } from "../../../../lib/search/compare/seen.ts";
 import type { Side } from "../../../../lib/search/runs/entries.ts";
 import type { Scenario, Table } from "../../../../lib/search/runs/table.ts";
-import type { Failure, Trace } from "../../../../lib/search/triage/failure.ts";
+import type { Trace } from "../../../../lib/search/triage/failure.ts";
 import type { Role } from "../../../../lib/search/triage/identity.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
 import { hasManyCauses, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
@@ -297,38 +297,6 @@ test("an old node's crash excuses neither an unrelated failure of that node, nor
     stateOf(() => failingAt("validator-1", "crash", { otherNodes: ["validator-0"] })),
     "undecided",
   );
-});
-
-test("blocks that a full disk has lost are one bug, whether the node still reports them or has restarted", () => {
-  const losing =
-    (failure: Partial<Failure>, { node = "validator-1", isAfterFullDisk = true, isCut = false } = {}) =>
-    () => {
-      const trace = { node, story: { triggers: [], timeline: [], isAfterRestart: true, isAfterFullDisk } };
-      return {
-        ...runWith(["any"], { faults: ["kill", "disk-full"], isCut }),
-        failures: [{ expectation: "chain-rules", finding: "", summary: "", trace, ...failure }],
-      };
-    };
-  const contradicts = (way: string): Partial<Failure> => ({
-    expectation: "no-contradiction",
-    finding: "contradictions",
-    identity: { kind: "rule", variant: { by: "way", way, isOneRule: false } },
-  });
-  const falls = { finding: "height-fell-over-restart" };
-  const stateAfter = (mine: () => Trial, theirs: () => Trial) =>
-    decided((side) => (side === "new" ? mine() : theirs()), mine).state;
-
-  assert.equal(stateAfter(losing(contradicts("block")), losing(falls)), "in both");
-  assert.equal(stateAfter(losing(falls), losing(contradicts("block"), { isCut: true })), "in both");
-  for (const [why, mine, theirs] of [
-    ["the old build loses nothing", losing(falls), clean],
-    ["another node loses blocks", losing(contradicts("block")), losing(falls, { node: "validator-2" })],
-    ["a wrong slot is no loss", losing(contradicts("slot")), losing(falls)],
-    ["another rule is broken", losing({ finding: "moved-to-worse-chain" }), losing(falls)],
-    ["the new node's disk wasn't full yet", losing(falls, { isAfterFullDisk: false }), losing(contradicts("block"))],
-    ["the old node's disk wasn't full yet", losing(falls), losing(contradicts("block"), { isAfterFullDisk: false })],
-  ] as const)
-    assert.equal(stateAfter(mine, theirs), "new", why);
 });
 
 test(

@@ -40,8 +40,12 @@ function trialWith(shown: readonly Shown[]): Trial {
     verdict: "failed",
     failures: subjects("finding").map((bug) => ({
       expectation: bug,
-      finding: /\((.*)\)/.exec(bug)?.[1] ?? "",
-      ...caused({ bug, role: roleOf(bug) }),
+      finding: "",
+      ...caused({
+        bug,
+        role: roleOf(bug),
+        rule: bug === "no-contradiction" ? "false-statement" : /\((.*)\)/.exec(bug)?.[1],
+      }),
     })),
     leads: subjects("lead").map((id) => ({ id, kind: "error" })),
     run: {

@@ -13,11 +13,11 @@ import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts"
 import { CoverageTotals, coverageOf } from "../../../../lib/search/generate/coverage.ts";
 import { Experiments } from "../../../../lib/search/shrink/experiments.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
-import { type Failure, failuresOf, isSame, mainFailures } from "../../../../lib/search/triage/failure.ts";
+import { type Failure, failuresOf, isSame } from "../../../../lib/search/triage/failure.ts";
 import { titleOf } from "../../../../lib/search/triage/finding-title.ts";
 import { bugOf, keyOf, troubleOf, withFormerName } from "../../../../lib/search/triage/identity.ts";
 import { isAccepted, nameOf, observationsOf } from "../../../../lib/search/triage/observations.ts";
-import { bundlesOf } from "../../../../lib/search/triage/symptoms.ts";
+import { bundlesOf, mainFailures } from "../../../../lib/search/triage/symptoms.ts";
 import { tracedFailures } from "../../../../lib/search/workers/remains.ts";
 import { readRecordedRun } from "../../../../lib/suites/recorded/recorded-run.ts";
 import { astray, caused, panicked, type Script } from "../../../support/failures.ts";

@@ -82,7 +82,6 @@ test("a full disk counts as a finding's trigger even if the node doesn't restart
     .at(19_100, "fault.effective", { fault: "chaos 1", seen: "" })
     .at(42_000, "fault.ended", { fault: "chaos 1" });
   assert.deepEqual(storyAt(24_000, run).triggers, [{ name: "writes to a full disk", of: "node" }]);
-  assert.deepEqual([storyAt(18_000, run).isAfterFullDisk, storyAt(24_000, run).isAfterFullDisk], [false, true]);
 });
 
 test("a finding's triggers list a start with an empty disk only once after a wipe, and omit the restart after a full disk", () => {
