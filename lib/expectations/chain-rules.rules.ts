@@ -62,6 +62,7 @@ const FAILED_REQUEST = {
 export const CHAIN_RULES = {
   "final-block-fell-back": rule.plain("a node's last final block moves back", {
     ...FINALITY,
+    causedBy: { "moved-to-worse-chain": "moment" },
     loss: ({ from, to }) => ({ of: "final", from: Number(from), to: Number(to) }),
   }),
   "final-block-changed-branch": rule.plain("a node leaves its last final block for another branch", FINALITY),

@@ -9,6 +9,7 @@ export const CONVERGENCE_RULES = {
   }),
   "node-fell-behind": rule.plain("a node that no fault has hit falls behind", {
     explanation: "A node fell behind the others, although no fault affected it.",
+    causedBy: { "moved-to-worse-chain": "moment" },
     fields: "`node`",
     metric: "longestLagMs",
   }),

@@ -78,10 +78,10 @@ export const LEDGER_RULES = {
     { ...WRONG_STATUS, signature: ({ said }) => (said === "unknown" ? "unknown" : "a wrong block") },
   ),
   "included-but-pending": rule.plain("a transaction stays in a node's mempool although its chain has it", WRONG_STATUS),
-  "wrong-mempool-count": rule.plain(
-    "the size that a node reports for its mempool differs from its list",
-    WRONG_MEMPOOL,
-  ),
+  "wrong-mempool-count": rule.plain("the size that a node reports for its mempool differs from its list", {
+    ...WRONG_MEMPOOL,
+    causedBy: { "included-but-pending": "moment" },
+  }),
   "pending-but-unknown": rule.plain("a node reports a transaction of its mempool as unknown", WRONG_MEMPOOL),
   "server-error": rule.plain((fields) => `a node keeps answering ${fields["route"]} with ${answerText(fields)}`, {
     explanation: "A node keeps answering one of the check's requests with an HTTP status of 500 or more.",

@@ -19,6 +19,7 @@ export const TRANSACTION_INCLUSION_RULES = {
   }),
   "transactions-dropped": rule.plain("a node's blocks lack transactions that it has accepted", {
     explanation: "A node left too many of the transactions that it had accepted out of its own blocks.",
+    causedBy: { "transaction-forgotten": "run" },
     fields: "`node`",
   }),
   "transaction-forgotten": rule.plain("a running node forgets a transaction that it has accepted", {
@@ -46,5 +47,6 @@ export const TRANSACTION_INCLUSION_RULES = {
   "invalid-transaction-accepted": rule.plain("a node accepts an invalid transaction", {
     explanation: "A node accepted a deliberately invalid transaction, or a block included one.",
     signature: () => "invalid",
+    causedBy: { "spent-twice": "run" },
   }),
 } satisfies Rules;

@@ -130,7 +130,10 @@ export function isEndedBy({ trace }: Failure, crash: Failure): boolean {
 /** Returns true if more than their times shows that a failure has the same cause as `main`. */
 function followsFrom(failure: Failure, main: Failure): boolean {
   const isSameAtStop = roleOf(failure) !== "crash" && isSamePanic(panicOf(failure), panicOf(main));
-  return isSameAtStop || isCausedBy(failure, main) || waitsForService(failure, main);
+  // A check can report one rule twice: as a broken rule, and as the reason why it missed a limit.
+  const isDelayOfRule =
+    roleOf(failure) === "symptom" && roleOf(main) === "proof" && !!ruleOf(main) && ruleOf(failure) === ruleOf(main);
+  return isSameAtStop || isDelayOfRule || isCausedBy(failure, main) || waitsForService(failure, main);
 }
 
 /** Returns true if a single run shows that a failure has the same cause as the more direct failure `main`. */
