@@ -6,7 +6,7 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import { compatibility } from "../../expectations/compatibility.ts";
 import { isExpectationThat } from "../../model/traits.ts";
-import { type Failure } from "../triage/failure.ts";
+import type { Failure } from "../triage/failure.ts";
 import { isInvalidInclusion } from "../triage/harm.ts";
 import { roleOf, troubleOf } from "../triage/identity.ts";
 import { nameOf, type Observation, observationsOf, shownIn } from "../triage/observations.ts";

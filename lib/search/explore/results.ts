@@ -16,8 +16,9 @@ import { sizeOf, sizeText } from "../store/failure-file.ts";
 import { published } from "../triage/failure.ts";
 import { IN_REAL_TIME, WITH_REAL_PROOFS } from "../triage/finding-page.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
-import { bugOf, checkOf, panicOf } from "../triage/identity.ts";
+import { bugOf, checkOf } from "../triage/identity.ts";
 import { type LeadResult, openLeadsText } from "../triage/lead.ts";
+import { findingOf } from "../triage/observations.ts";
 import { stepsInWords } from "../triage/steps-in-words.ts";
 import { leastRate, type Rate } from "../trial.ts";
 import type { Exploration } from "./exploring.ts";
@@ -200,7 +201,7 @@ function groupResult(group: Group, findings: Findings) {
     folder,
     ...shrunk?.shownBy,
     bug: bugOf(file.failure),
-    rest: panicOf(file.failure)?.rest,
+    rest: findingOf(file.failure).rest,
     title,
     harm,
     symptoms,

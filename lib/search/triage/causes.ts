@@ -441,7 +441,9 @@ function exitTrace(exit: EventOf<"node.ended">, remains: Remains): Traced {
 
 /** Many bugs end a node with the same signal or exit code, so this adds all else that is known about the exit. */
 function exitWithoutPanic(exit: EventOf<"node.ended">, bornAt: number, { events, logs }: Remains): Traced {
-  const { node, t: atMs, start, signal, cause } = exit;
+  const { node, t: atMs, start, signal, code, cause } = exit;
+  // A simulated or attached node has no process, so its exit is already named after the reason.
+  if (!signal && typeof code !== "number") return { identity: { kind: "exit" }, node, atMs };
   const isOwnChoice = !OTHER_SIGNALS.includes(signal ?? "");
   const message = logs && lastMessage(logs, node, { from: bornAt, to: atMs }, isOwnChoice);
   const hasAnswered = events.some((one) => one.type === "node.answered" && one.node === node && one.start === start);
