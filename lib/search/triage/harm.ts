@@ -31,6 +31,8 @@ const FLAWS_OF_FORM: readonly string[] = [
   "larger-than-block",
   "zero-threshold",
   "no-keys",
+  "needless-signature",
+  "zero-port",
   "no-notes",
   "unknown-parent",
   "unknown-channel",
