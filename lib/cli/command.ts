@@ -47,8 +47,8 @@ export interface CommandDetail {
   /** Example command lines, without the program's name, each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   /**
-   * Returns the project file's options that this command uses, besides `env`, `out` and `retireBug`. By default, a
-   * command with `--config` uses all options, and any other command uses only `out` and `retireBug`.
+   * Returns the project file's options that this command uses, besides `env`, `out` and the lists of bugs. By default, a
+   * command with `--config` uses all options, and any other command uses only `out` and those lists.
    */
   fromProject?(args: Arguments): readonly ProjectKey[];
   /** May hand the command line to another process before any user code is loaded. Returns its exit code if so. */

@@ -26,7 +26,10 @@ const GROUPS: Groups = [
 const FLAG_GROUPS: Groups = [
   ["Selection", ["grep", "grep-invert", "tag", "list", "phrases"]],
   ["Project", ["preset", "config", "no-config"]],
-  ["Scenario", ["seed", "duration", "profile", "set", "snapshot", "strict", "fail-on-known-bugs", "retire-bug"]],
+  [
+    "Scenario",
+    ["seed", "duration", "profile", "set", "snapshot", "strict", "fail-on-known-bugs", "retire-bug", "tolerate-bug"],
+  ],
   [
     "Nodes",
     [

@@ -1,5 +1,5 @@
 import { formatDuration } from "../core/duration.ts";
-import type { EventOf } from "../model/events/events.ts";
+import type { EventData, EventOf } from "../model/events/events.ts";
 import { Timeline } from "../model/evidence/folds/timeline.ts";
 import { atTime, counted, fingerprint } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -17,6 +17,7 @@ import { withUnsent } from "./operations/unsent-actions.ts";
 const NOTICE_MS = 5_000;
 
 type Asked = EventOf<"request.answered">;
+type Answer = EventData<"request.answered"> & Pick<Asked, "t">;
 
 /** Expects that nodes answer odd requests in time, refuse mistakes with a status of 4xx, and stay up. */
 export const oddRequests: BuiltInExpectation<typeof noOptions> = {
@@ -90,7 +91,11 @@ const EXIT = "exit-on-request";
  * Returns the violation that a node's handling of an unusual request shows, if any.
  * @param isAllowed true if the run allowed the exit for this request, so that no other check reports it
  */
-function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllowed: boolean): Violation | null {
+export function findingOf(
+  asked: Answer,
+  end: { readonly why: string } | undefined,
+  isAllowed: boolean,
+): Violation | null {
   const { node, route, field, oddity, status, said, sentAt, t, request } = asked;
   const what = `${route} (${field === "" ? oddity : `${field}: ${oddity}`})`;
   const { isMalformed = false, n, asTipMoved, hasFreeNote } = asked;
@@ -133,6 +138,6 @@ function findingOf(asked: Asked, end: EventOf<"node.ended"> | undefined, isAllow
   return isWronglyAccepted(asked) ? finding("malformed-accepted", `answered ${what} with ${status}`) : null;
 }
 
-function isWronglyAccepted({ status, isMalformed }: Asked): boolean {
+function isWronglyAccepted({ status, isMalformed }: Answer): boolean {
   return isMalformed === true && status !== null && status < 400;
 }

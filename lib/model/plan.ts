@@ -255,6 +255,8 @@ export const PlanSchema = v.object({
   failOnKnownFaults: v.optional(v.literal(true)),
   /** The known bugs that count as fixed, so that their return fails the run. */
   retiredFaults: v.optional(v.array(v.string())),
+  /** The known bugs that are excused even in a build for which they aren't confirmed. */
+  toleratedFaults: v.optional(v.array(v.string())),
   /** The capabilities that the faults of `allowFaults` need. */
   allowed: v.optional(v.array(v.picklist(CAPABILITIES))),
   /** The snapshot that the run starts from: its folder, the digest of its description, and its nodes' version. */

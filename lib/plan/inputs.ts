@@ -71,6 +71,8 @@ export interface Settings {
   readonly failOnKnownFaults?: boolean | undefined;
   /** The names given to `--retire-bug`. */
   readonly retiredFaults?: readonly string[] | undefined;
+  /** The names given to `--tolerate-bug`. */
+  readonly toleratedFaults?: readonly string[] | undefined;
   readonly sets?: readonly SetField[];
   readonly environment?: Environment;
 }

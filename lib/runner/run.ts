@@ -175,8 +175,9 @@ export function beginRun(options: RunOptions): Omit<Run, "reportSoFar"> {
   const prepare = async (request: PrepareRequest) => {
     const prepared = await (options.prepared ?? program.prepare(request));
     found = prepared.found;
-    const { build: version, treatedAs } = prepared;
-    if (version !== undefined) recorder.emit("build.found", { version, ...(treatedAs && { treatedAs }) });
+    const { build: version, treatedAs, probes } = prepared;
+    if (version !== undefined)
+      recorder.emit("build.found", { version, ...(treatedAs && { treatedAs }), ...(probes && { probes }) });
     for (const warning of checkPrepared(options, prepared)) recorder.emit("warning", { text: problemLine(warning) });
     return prepared;
   };

@@ -2,6 +2,7 @@ import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
 import { invalidFlag } from "../../core/refusals.ts";
 import { counted } from "../../model/evidence/text.ts";
+import { ALL_BUGS } from "../../model/node/known-fault.ts";
 import { chance } from "../../plan/shown.ts";
 import { printable } from "../../report/printable.ts";
 import { markedText } from "../../scenario/suite/outcome.ts";
@@ -56,6 +57,8 @@ export const bisectCommand: CommandDetail = {
     const flags = [...PROJECT_OPTIONS, ...PLAN_OPTIONS]
       .map(readFlag)
       .flatMap(({ long, takes }) => args.values(long).map((value) => (takes ? `--${long}=${value}` : `--${long}`)));
+    // No table lists the commits of a bisection, and a known race must not make a good one look bad.
+    flags.push(`--tolerate-bug=${ALL_BUGS}`);
     const wanted = args.value("expectation");
     const failureIn = ({ failures }: Trial) =>
       failures.find(({ expectation }) => (wanted ?? expectation) === expectation);

@@ -223,6 +223,8 @@ async function explore(all: Arguments, context: CliContext): Promise<number> {
   const earlierRuns = forgetShardResult(out, plan.name, shard);
   const look = canLook ? await import("../node-doctor/first-look.ts") : null;
   const differences = (await look?.differencesOf({ plan, nodeBinary: given.nodeBinary }, context, clock)) ?? {};
+  await look?.probeBuilds({ plan, nodeBinary: given.nodeBinary }, context);
+  if (ofOld) await look?.probeBuilds({ plan: ofOld, nodeBinary: undefined }, context);
   const hasTimeForRealProofs = proofs === "dev" && budgetMs >= REAL_PROOFS_FROM_MS && budgetMs < Infinity;
   const withRealProofs = hasTimeForRealProofs ? spaceFor(await pacedWith({ proofs: "real" })) : undefined;
 

@@ -3,22 +3,26 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
-import { CodedError } from "../../core/errors.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import { standingIn } from "../../expectations/judging/known-faults.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { makeFolder } from "../../host/files/paths.ts";
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { programDigest } from "../../host/programs/running-program.ts";
 import { newRunId } from "../../host/run-folder/run-folder.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
+import { counted } from "../../model/evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Site } from "../../nodes/logos/assumptions/bench.ts";
 import { OF_OPERATIONS } from "../../nodes/logos/assumptions/operations.ts";
 import { timeOfProof } from "../../nodes/logos/assumptions/proof.ts";
 import { ESSENTIAL, type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
-import { findBuilds, labelOf } from "../../nodes/logos/builds.ts";
-import type { LogosProgram } from "../../nodes/logos/program.ts";
+import { findBuilds, labelOf, pathOf } from "../../nodes/logos/builds.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../nodes/logos/known-faults.ts";
+import { findProgram, type LogosProgram, locate } from "../../nodes/logos/program.ts";
 import { type ChosenBuilds, chooseProofs, withoutDevProofs } from "../../nodes/logos/proofs.ts";
 import { logosSource, usualPlace } from "../../nodes/logos/source.ts";
+import { readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
 import { every } from "../../report/screen.ts";
 import { onSite } from "../../runner/doctor-site.ts";
@@ -28,7 +32,9 @@ import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import { onSomeClock } from "../search/clock.ts";
 import { cacheFolder } from "../setup/cache-folder.ts";
+import { probeBugs } from "./bug-probes.ts";
 import { copyTools } from "./copy-tools.ts";
+import { cachedProbes, cacheProbes, PROBED_BUGS, type ProbedBug, probesFile } from "./probe-cache.ts";
 
 const PROGRESS_MS = 2_000;
 
@@ -74,6 +80,54 @@ async function look<T>(
     interrupts.release();
     // The nodes are removed, so raise the signal again to end the command.
     if (interrupts.signal) process.kill(process.pid, interrupts.signal);
+  }
+}
+
+/** Returns the bugs to probe in a build. No probe could excuse a bug that the build's release has fixed. */
+export function bugsToProbe(program: LogosProgram): ProbedBug[] {
+  const open = LOGOS_KNOWN_FAULTS.filter((fault) => standingIn(fault, describeBuild(program)) !== "fixed");
+  return PROBED_BUGS.filter((id) => open.some((fault) => fault.id === id));
+}
+
+export function describeBuild({ fullVersion, treatedAs, leadsTo }: LogosProgram) {
+  return { version: fullVersion, treatedAs: treatedAs ?? leadsTo };
+}
+
+/**
+ * Probes each of a plan's executables for the known bugs that the cache doesn't list for it yet.
+ * @param checks if given, only the bugs that these checks can meet are probed
+ */
+export async function probeBuilds(
+  { plan, nodeBinary }: Subject,
+  context: CliContext,
+  checks?: readonly string[],
+): Promise<void> {
+  const { env } = context;
+  const wanted = PROBED_BUGS.filter((id) =>
+    LOGOS_KNOWN_FAULTS.some((fault) => fault.id === id && (checks?.includes(fault.expectation) ?? true)),
+  );
+  const usual = usualPlace(plan, env, nodeBinary);
+  for (const place of plan.programs?.map(({ source }) => source ?? usual) ?? [usual]) {
+    if (place?.type === "image") continue;
+    try {
+      const path = locate(pathOf(place, env), env);
+      const known = await cachedProbes(path, env);
+      const open = wanted.filter((id) => known[id] === "undecided");
+      if (open.length === 0 || !(await probesFile(path, env))) continue;
+      // The probes need the files that nomos-run writes, even if the run takes those of a checkout.
+      const version = readEnvironment(env).values.nodeVersion;
+      const found = await findProgram({ path, image: undefined, version, keepsKnown: !!plan.programs }, env);
+      const bugs = bugsToProbe(found).filter((id) => open.includes(id));
+      if (bugs.length === 0) continue;
+      const { builds } = await chooseProofs([{ ...found, executable: { path } }], plan.proofs, copyTools(env));
+      const build = must(builds[0], "the build");
+      const status = () => `probing ${labelOf(build)} for ${counted(bugs.length, "known bug")} before its first use`;
+      const work = (site: Site) => probeBugs(site, bugs);
+      await cacheProbes(path, await look(build, context, status, work, "fast if possible"), env);
+    } catch (thrown) {
+      // The bugs stay undecided. If the program can't be used, the run reports why.
+      if (!(thrown instanceof CodedError)) throw thrown;
+    }
   }
 }
 

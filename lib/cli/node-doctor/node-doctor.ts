@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
+import { type BugStanding, standingIn } from "../../expectations/judging/known-faults.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { makeFolder } from "../../host/files/paths.ts";
@@ -10,7 +11,8 @@ import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { counted } from "../../model/evidence/text.ts";
 import type { Proofs } from "../../model/plan.ts";
 import type { Site } from "../../nodes/logos/assumptions/bench.ts";
-import { refusedTrial, type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
+import { ESSENTIAL, refusedTrial, type Tried, tryAll } from "../../nodes/logos/assumptions/try-all.ts";
+import { LOGOS_KNOWN_FAULTS } from "../../nodes/logos/known-faults.ts";
 import { findProgram, type LogosProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import { chooseProofs } from "../../nodes/logos/proofs.ts";
 import { readEnvironment } from "../../plan/environment.ts";
@@ -25,9 +27,21 @@ import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
 import { onSomeClock } from "../search/clock.ts";
+import { probeBugs } from "./bug-probes.ts";
 import { copyTools } from "./copy-tools.ts";
+import { bugsToProbe, describeBuild } from "./first-look.ts";
+import { cacheProbes, UNDECIDED } from "./probe-cache.ts";
 
 const PROGRESS_MS = 2_000;
+
+type KnownBugs = Readonly<Record<string, BugStanding>>;
+
+const BUG_GROUPS: readonly (readonly [heading: string, ...BugStanding[]])[] = [
+  ["Known bugs that this build has, which don't fail a run:", "present", "confirmed"],
+  ["Known bugs whose probe couldn't decide, which don't fail a run:", "presumed"],
+  ["Known bugs whose probe is clean, which fail a run:", "absent"],
+  ["Known bugs of other builds, which fail a run unless tolerateBug lists them:", "unconfirmed"],
+];
 
 /**
  * Tests nomos-run's assumptions about a node's program, prints the result, and saves it in `out`. Returns the exit
@@ -76,13 +90,30 @@ export async function examineNode(
             async (name) => ({ ...(await onSite(program, runId, interrupts.first, check, name)), used: name }),
             notes.info,
           );
-    const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, clock: used, proofs, assumptions };
+    const works = assumptions.every(({ name, outcome }) => outcome === "holds" || !ESSENTIAL.includes(name));
+    let knownBugs: KnownBugs | undefined;
+    if (works && !("refusal" in program)) {
+      progress = "probing for known bugs";
+      const found = await onSite(
+        program,
+        runId,
+        interrupts.first,
+        (site) => probeBugs(site, bugsToProbe(program)),
+        used,
+      );
+      await cacheProbes(program.original, found, context.env);
+      const probed = { ...describeBuild(program), probes: { ...UNDECIDED, ...found } };
+      knownBugs = Object.fromEntries(LOGOS_KNOWN_FAULTS.map((fault) => [fault.id, standingIn(fault, probed)]));
+    }
+    const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, clock: used, proofs, assumptions, knownBugs };
     const file = join(out, `doctor-${runId}.json`);
     await writeFileAtomically(file, `${JSON.stringify({ ...result, exchanges }, null, 2)}\n`);
     const build = treatedAs ? `${version}, an untried version that takes the files of ${treatedAs}` : version;
     const title = used === "fast" ? `${build}, on the fast clock` : build;
     context.output.write(
-      asJson ? `${JSON.stringify({ ...result, file }, null, 2)}\n` : text(title, assumptions, file, context.output),
+      asJson
+        ? `${JSON.stringify({ ...result, file }, null, 2)}\n`
+        : text(title, assumptions, knownBugs, file, context.output),
     );
     return assumptions.every(({ outcome }) => outcome === "holds") ? EXIT.passed : EXIT.error;
   } catch (thrown) {
@@ -99,14 +130,20 @@ async function withProofs(program: LogosProgram, asked: Proofs | undefined, { en
   const given = { ...program, executable: { path: program.path } };
   const { builds, proofs, validationErrors: [refusal] = [] } = await chooseProofs([given], asked, copyTools(env));
   if (refusal) throw new CodedError(refusal.code, refusal.message, { hint: refusal.hint });
-  return { ...must(builds[0], "the build"), proofs };
+  return { ...must(builds[0], "the build"), proofs, original: program.path };
 }
 
 /**
  * Formats the tested assumptions. Those that hold share rows, and broken ones come last, so that they stay on the
  * screen.
  */
-function text(title: string, assumptions: readonly Tried[], file: string, screen: Output): string {
+function text(
+  title: string,
+  assumptions: readonly Tried[],
+  knownBugs: KnownBugs | undefined,
+  file: string,
+  screen: Output,
+): string {
   const paint = paintFor(screen);
   const width = Math.max(...assumptions.map(({ name }) => name.length));
   const having = (outcome: Tried["outcome"]) => assumptions.filter((one) => one.outcome === outcome);
@@ -118,11 +155,15 @@ function text(title: string, assumptions: readonly Tried[], file: string, screen
     if (tried.outcome !== "differs") return `  ${paint("yellow", "-")} ${row}`;
     return [`  ${paint("red", "x")} ${row}`, paint("bold", wrap(printable(tried.how), screen.columns(), "      "))];
   });
+  const bugs = BUG_GROUPS.flatMap(([heading, ...standings]) => {
+    const ids = Object.entries(knownBugs ?? {}).flatMap(([id, standing]) => (standings.includes(standing) ? id : []));
+    return ids.length === 0 ? [] : [heading, wrap(ids.join(", "), screen.columns(), "  ")];
+  });
   const [untried, differing] = [having("untried").length, having("differs").length];
   const rest = untried > 0 ? `; the ${untried} marked - depend on that, and weren't tried` : "";
   const summary =
     differing === 0
       ? `All ${assumptions.length} assumptions hold.`
       : `The node differs in ${counted(differing, "assumption")}${rest}.`;
-  return `${[paint("bold", title), ...holding, ...others, summary, `To report this, attach ${printable(file)}`].join("\n")}\n`;
+  return `${[paint("bold", title), ...holding, ...bugs, ...others, summary, `To report this, attach ${printable(file)}`].join("\n")}\n`;
 }

@@ -22,7 +22,16 @@ export const KNOWN_FAULT_OPTIONS: readonly OptionSpec[] = [
     repeatable: true,
     formerName: "retire-fault",
   },
+  {
+    flags: "--tolerate-bug <name>",
+    summary: "Excuse this known bug, or all, in a build for which it isn't confirmed",
+    repeatable: true,
+  },
 ];
+
+export function listedFaults(args: Arguments): Pick<Settings, "retiredFaults" | "toleratedFaults"> {
+  return { retiredFaults: args.values("retire-bug"), toleratedFaults: args.values("tolerate-bug") };
+}
 
 export const CLOCK_OPTION: OptionSpec = {
   flags: "--clock <name>",
@@ -81,7 +90,7 @@ export function planSettings(args: Arguments, { env }: Pick<CliContext, "env">):
     snapshot: args.value("snapshot"),
     strict: args.has("strict"),
     failOnKnownFaults: args.has("fail-on-known-bugs"),
-    retiredFaults: args.values("retire-bug"),
+    ...listedFaults(args),
     durationMs: readDuration(args.value("duration")),
     sets: args.values("set").map((written) => readSet(written)),
     environment,

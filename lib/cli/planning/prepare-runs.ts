@@ -26,7 +26,8 @@ import type { Batch } from "../running/batch.ts";
 import { variablesOf } from "./file-variables.ts";
 import { IS_CHILD } from "./idle-variables.ts";
 import { PLAN_OPTIONS, planSettings } from "./plan-flags.ts";
-import { ProofPace, withSlotsListed } from "./proof-pace.ts";
+import { nodeBinaryOf } from "./program-flags.ts";
+import { canLookAt, ProofPace, withSlotsListed } from "./proof-pace.ts";
 import { noTestsError, type Selected, selectTests } from "./select-tests.ts";
 
 /** The arguments of one invocation, with the matrix values that distinguish it from other runs. */
@@ -53,11 +54,35 @@ interface Prepared {
 export async function prepareRuns(calls: readonly Invocation[], circumstances: Circumstances): Promise<Prepared> {
   const all = await allOrRefused(calls, (call) => prepareCall(call, circumstances));
   const [prepared, skipped] = [all.flatMap((one) => one.prepared), all.flatMap((one) => one.skipped)];
+  await probeKnownBugs(calls, all, circumstances);
   if (prepared.length > 0 || circumstances.context.round?.isPartial)
     return { prepared, skipped, leftOut: all.flatMap((one) => one.leftOut) };
   const reasons = few(skipped.map(({ title, reason }) => `${title} (${reason})`));
   const hint = "Give the tests what they need. A test that is only marked with skip runs if you name it: FILE:LINE.";
   throw noTestsError(`nothing would run, because every selected test is skipped: ${reasons}`, hint);
+}
+
+/** Probes the builds of all runs, once for each combination of builds and checks. */
+async function probeKnownBugs(
+  calls: readonly Invocation[],
+  all: readonly Prepared[],
+  { registry, context }: Circumstances,
+) {
+  // A child process finds the results of its parent in the cache.
+  if (context.env[IS_CHILD] !== undefined) return;
+  const done = new Set<string>();
+  for (const [index, { args }] of calls.entries()) {
+    const nodeBinary = nodeBinaryOf(args);
+    for (const { plan } of all[index]?.prepared.map(({ resolved }) => resolved) ?? []) {
+      const checks = plan.expectations.map(({ kind }) => kind);
+      const key = JSON.stringify([nodeBinary, plan.programs, plan.nodeSource, checks]);
+      if (!canLookAt(plan, registry) || done.has(key)) continue;
+      done.add(key);
+      // Imported on demand, because the code for real nodes is slow to load.
+      const { probeBuilds } = await import("../node-doctor/first-look.ts");
+      await probeBuilds({ plan, nodeBinary }, context, checks);
+    }
+  }
 }
 
 async function prepareCall(call: Invocation, circumstances: Circumstances): Promise<Prepared> {

@@ -55,6 +55,7 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
   strict: { about: "plan" },
   failOnKnownBugs: { about: "plan" },
   retireBug: { about: "plan" },
+  tolerateBug: { about: "plan" },
   accept: { about: "plan" },
   jobs: { about: "command", flags: ["ui", "metrics-port", "in-cluster", "pause-on-failure"] },
   retries: { about: "command" },
@@ -69,6 +70,8 @@ const ENTRIES: Readonly<Record<Key, Entry>> = {
 const PROGRAM_FLAGS = ["node-bin", "node-source", "node-image", "node-release"];
 /** A set-up's entries for these options are merged with the defaults, instead of replacing them all. */
 const MERGED: readonly Key[] = ["set", "nodeEnv"];
+/** Every command that judges a run takes these options. */
+const BUG_LISTS: readonly Key[] = ["retireBug", "tolerateBug"];
 /** The variables that set a field of the plan. */
 const FIELD_VARIABLES = new Map<string | undefined, string>(
   ["slotMs", "k", "f"].map((key) => [`consensus.${key}`, key] as const),
@@ -109,7 +112,9 @@ export function applyProject(
   );
   const applies = ({ key, flag }: Default) =>
     flags.includes(flag) &&
-    (isWhole || key === "out" || (flags.includes("config") ? ENTRIES[key].about === "command" : key === "retireBug")) &&
+    (isWhole ||
+      key === "out" ||
+      (flags.includes("config") ? ENTRIES[key].about === "command" : BUG_LISTS.includes(key))) &&
     // Only suites take the project's reporters, so that `up` doesn't overwrite a suite's results.
     (key !== "reporter" || flags.includes("last-failed")) &&
     // A child process of `--jobs` gets these options from its parent. If the child read them from the project file
@@ -120,7 +125,7 @@ export function applyProject(
   const isTaken = ({ key, flag, name }: Default) =>
     !taken ||
     key === "out" ||
-    key === "retireBug" ||
+    BUG_LISTS.includes(key) ||
     taken.includes(name !== undefined && PROGRAM_FLAGS.includes(flag) ? "programs" : key);
   // Apply `nodeTemplate` only together with a source checkout. CI jobs that use executables share the project file, and
   // would refuse that option.
@@ -245,7 +250,7 @@ function isBeaten({ key, flag, name, value }: Default, args: Arguments, env: Cli
     ENVIRONMENT.some((one) => one.key === variable && valueInForce(one, env) !== null);
   const nameOf = (written: string) => /^([^=/]+)=/.exec(written)?.[1];
   // A flag extends these lists instead of replacing them, so that the bugs retired by the project stay retired.
-  if (key === "retireBug" || key === "accept") return args.values(flag).includes(value);
+  if (BUG_LISTS.includes(key) || key === "accept") return args.values(flag).includes(value);
   if (key === "proofs") return args.has(flag) || contradicts(env["POL_PROOF_DEV_MODE"], value);
   if (key === "nodeEnv") return args.values(flag).map(nameOf).includes(name);
   if (key === "set") {

@@ -1,5 +1,6 @@
 import { must } from "../../core/errors.ts";
 import { hiddenVariables } from "../../core/secrets.ts";
+import { ALL_BUGS } from "../../model/node/known-fault.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { kindName, nodeKindHas } from "../../model/traits.ts";
@@ -126,6 +127,9 @@ export function flagsFor(
   const isKindClear = plan.customNodeKind || (nodeKindHas(plan.nodeKind, "isEmbedded") && !namesRealNodes);
   const sets = args.values("set").filter((set) => BORROWED.includes(set.replace(/^plan\./, "").split(".")[0] ?? ""));
   const { projectKeys = [] } = args;
+  // A comparison needs no list of races, because it runs the old build to see whether that has them too.
+  const isCompared = args.has("against") && !nodeKindHas(plan.nodeKind, "isEmbedded");
+  const tolerated = isCompared ? [ALL_BUGS] : (plan.toleratedFaults ?? []);
   return [
     ...["preset", "config", "no-config"].flatMap((flag) =>
       args.values(flag).flatMap((value) => flagWords(flag, value)),
@@ -142,6 +146,7 @@ export function flagsFor(
     // Repeat these flags, because a scenario saved by an earlier search may lack their values.
     ...args.values("node-env").flatMap((variable) => flagWords("node-env", variable)),
     ...(plan.retiredFaults ?? []).flatMap((name) => flagWords("retire-bug", name)),
+    ...tolerated.flatMap((name) => flagWords("tolerate-bug", name)),
     ...sets.flatMap((set) => flagWords("set", set)),
   ];
 }

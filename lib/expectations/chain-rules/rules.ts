@@ -129,7 +129,7 @@ function firstOfLike(found: readonly Violation[], evidence: Evidence): readonly 
       nameViolation(finding)?.way,
       node,
       lateSinceMs === undefined,
-      known.take(finding)?.id,
+      known.take(finding)?.fault.id,
       excuses.explains(finding),
       Object.values(others).filter((one) => typeof one !== "number"),
     ]);

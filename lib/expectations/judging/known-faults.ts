@@ -1,7 +1,7 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { EventData } from "../../model/events/events.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import { type KnownFault, recognises } from "../../model/node/known-fault.ts";
+import { ALL_BUGS, type KnownFault, recognises } from "../../model/node/known-fault.ts";
 import type { Judgement, KnownOccurrence, Violation } from "../../model/verdict.ts";
 
 type Recorded = Pick<Evidence, "plan" | "events" | "knownFaults">;
@@ -11,11 +11,32 @@ export function knownFaultsFor({ plan, knownFaults = [] }: Recorded, expectation
   return [...(plan.knownFaults ?? []), ...knownFaults].filter((fault) => fault.expectation === expectation);
 }
 
+/**
+ * What is known about a bug in a build, the strictest first:
+ *
+ * - `retired`: the user says that it is fixed.
+ * - `fixed`: the build counts as a release that has the fix.
+ * - `absent`: its probe was clean.
+ * - `unconfirmed`: it has no probe, and was confirmed only in other builds.
+ * - `presumed`: the run couldn't find out, or the user tolerates it.
+ * - `confirmed`: the table of known bugs names the build.
+ * - `present`: its probe provoked it.
+ */
+const STANDINGS = ["retired", "fixed", "absent", "unconfirmed", "presumed", "confirmed", "present"] as const;
+export type BugStanding = (typeof STANDINGS)[number];
+
+export const isExcused = (standing: BugStanding) => STANDINGS.indexOf(standing) >= STANDINGS.indexOf("presumed");
+
+export interface Match {
+  readonly fault: KnownFault;
+  readonly standing: BugStanding;
+}
+
 /** Distinguishes findings of known bugs from new findings, and counts the known ones. */
 export class KnownFaults {
   readonly #evidence: Recorded;
   readonly #occurred = new Map<string, KnownOccurrence>();
-  readonly #builds = new Map<string | undefined, readonly Build[]>();
+  readonly #builds = new Map<string | undefined, readonly Started[]>();
 
   constructor(evidence: Recorded) {
     this.#evidence = evidence;
@@ -25,41 +46,39 @@ export class KnownFaults {
     return [...this.#occurred.values()];
   }
 
-  /**
-   * Returns the known bug that a violation matches, or undefined. Counts the match, unless the plan treats that bug as
-   * fixed.
-   */
-  take(finding: Violation): KnownFault | undefined {
-    const fault = this.#evidence.knownFaults?.find(
-      (one) =>
-        recognises(one, finding) &&
-        (this.isRetired(one) || !this.#buildsAt(finding).some((build) => isFixed(one, build))),
-    );
-    if (!fault || this.isRetired(fault)) return fault;
-    const { id, title, upstream, confirmedIn } = fault;
+  /** Returns the known bug that a violation matches, with its standing. Counts the match if the bug is excused. */
+  take(finding: Violation): Match | undefined {
+    const matches = (this.#evidence.knownFaults ?? [])
+      .filter((fault) => recognises(fault, finding))
+      .map((fault) => ({ fault, standing: this.#standingAt(fault, finding) }))
+      .filter(({ standing }) => standing !== "fixed");
+    // Two bugs can have the same symptom, and a build may have only one of them.
+    const match = matches.find(({ standing }) => standing === "retired" || isExcused(standing)) ?? matches[0];
+    if (!match || !isExcused(match.standing)) return match;
+    const { id, title, upstream } = match.fault;
     const earlier = this.#occurred.get(id);
-    const builds = confirmedIn ? this.#buildsAt(finding) : [];
-    const isConfirmed = !confirmedIn || (builds.length > 0 && builds.every((build) => isOneOf(confirmedIn, build)));
     this.#occurred.set(id, {
       id,
       title,
       ...(upstream !== undefined && { upstream }),
       count: (earlier?.count ?? 0) + (finding.count ?? 1),
-      ...((!isConfirmed || earlier?.unconfirmed) && { unconfirmed: true }),
+      ...((match.standing === "presumed" || earlier?.unconfirmed) && { unconfirmed: true }),
     });
-    return fault;
+    return match;
   }
 
-  /**
-   * Returns true if the plan treats a known bug as fixed. A finding of that bug then fails the run, even if the finding
-   * is only a warning.
-   */
-  isRetired({ id }: KnownFault): boolean {
-    return this.#evidence.plan.retiredFaults?.includes(id) === true;
+  /** Returns the strictest standing of a bug among the builds that may have caused a finding. */
+  #standingAt(fault: KnownFault, finding: Violation): BugStanding {
+    const { retiredFaults = [], toleratedFaults = [] } = this.#evidence.plan;
+    if (retiredFaults.includes(fault.id)) return "retired";
+    const all = this.#buildsAt(finding).map((build) => standingIn(fault, build));
+    const standing = STANDINGS.find((one) => all.includes(one)) ?? (fault.confirmedIn ? "presumed" : "confirmed");
+    const isTolerated = toleratedFaults.includes(fault.id) || toleratedFaults.includes(ALL_BUGS);
+    return standing === "unconfirmed" && isTolerated ? "presumed" : standing;
   }
 
   /** Returns the builds that may have caused a finding. There are none if the run didn't start the nodes. */
-  #buildsAt({ node, atMs = Infinity }: Violation): readonly Build[] {
+  #buildsAt({ node, atMs = Infinity }: Violation): readonly Started[] {
     const all = getOrMake(this.#builds, node, () => buildsOf(this.#evidence, node));
     const running = node === undefined ? undefined : all.findLast(({ since }) => since <= atMs);
     return running && atMs !== Infinity ? [running] : all;
@@ -69,42 +88,44 @@ export class KnownFaults {
 /** The release number that every build from source reports. */
 const FROM_SOURCE = "0.0.0";
 
-interface Build {
-  readonly since: number;
-  /** Such as `0.3.5`. */
-  readonly release: string;
-  readonly commit: string | undefined;
-  /** The release whose configuration format the build accepts, if the build isn't that release. */
-  readonly treatedAs: string | undefined;
-}
+type Build = EventData<"build.found">;
+type Started = Build & { readonly since: number };
 
 /** Returns the builds that a node ran, or that any node ran. */
-function buildsOf({ events }: Recorded, node: string | undefined): readonly Build[] {
+function buildsOf({ events }: Recorded, node: string | undefined): readonly Started[] {
   const named = events.flatMap((event) =>
     event.type === "node.started" && event.program && (node === undefined || event.node === node)
-      ? [buildOf(event.program, event.t)]
+      ? [{ ...event.program, since: event.t }]
       : [],
   );
   if (named.length > 0) return named;
-  return events.flatMap((event) => (event.type === "build.found" ? [buildOf(event, event.t)] : []));
+  return events.flatMap((event) => (event.type === "build.found" ? [{ ...event, since: event.t }] : []));
 }
 
-function buildOf({ version, treatedAs }: EventData<"build.found">, since: number): Build {
-  const [release = "", commit] = version.split("+");
-  return { since, release, commit, treatedAs };
+export function standingIn(fault: KnownFault, build: Build): BugStanding {
+  // A probe can't undo a fix. The build that brings a fixed bug back has a new checksum, and must not excuse itself.
+  if (isFixed(fault, build)) return "fixed";
+  if (!fault.confirmedIn) return "confirmed";
+  const probe = build.probes?.[fault.id];
+  if (probe === "present" || probe === "absent") return probe;
+  if (isOneOf(fault.confirmedIn, build)) return "confirmed";
+  // Runs of earlier versions have recorded no probes, and must keep their verdicts.
+  return probe === "undecided" || !build.probes ? "presumed" : "unconfirmed";
 }
 
 /**
- * Returns true if the table of known bugs suggests that a build has this bug. The table can't list every commit, so
- * assume that a build from source has the bug unless it is known to have the fix.
+ * Returns true if a build probably has this bug. The table can't list every commit, so assume that a build from source
+ * has it, unless a probe or the table says otherwise.
  */
-export function isLikelyIn(fault: KnownFault, found: EventData<"build.found">): boolean {
+export function isLikelyIn(fault: KnownFault, build: Build): boolean {
   if (!fault.confirmedIn) return false;
-  const build = buildOf(found, 0);
-  return isOneOf(fault.confirmedIn, build) || (build.release === FROM_SOURCE && !isFixed(fault, build));
+  const standing = standingIn(fault, build);
+  if (standing === "presumed" || standing === "unconfirmed") return build.version.split("+")[0] === FROM_SOURCE;
+  return isExcused(standing);
 }
 
-function isOneOf(builds: readonly string[], { release, commit }: Build): boolean {
+function isOneOf(builds: readonly string[], { version }: Build): boolean {
+  const [release, commit] = version.split("+");
   const isCommit = (name: string) => commit !== undefined && (name.startsWith(commit) || commit.startsWith(name));
   return builds.some((name) => name === release || isCommit(name));
 }
@@ -113,7 +134,8 @@ function isOneOf(builds: readonly string[], { release, commit }: Build): boolean
  * Returns true if a build has the fix. A release candidate may lack it. A build from source counts as the release whose
  * configuration format it accepts.
  */
-function isFixed({ fixedIn, onlyInReleases }: KnownFault, { release: named, treatedAs = "" }: Build): boolean {
+function isFixed({ fixedIn, onlyInReleases }: KnownFault, { version, treatedAs = "" }: Build): boolean {
+  const [named = ""] = version.split("+");
   const isFromSource = named === FROM_SOURCE;
   if (onlyInReleases && isFromSource) return true;
   const release = isFromSource && /^\d+\.\d/.test(treatedAs) ? treatedAs : named;

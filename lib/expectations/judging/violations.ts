@@ -1,7 +1,7 @@
 import type { Evidence } from "../../model/expectation.ts";
 import type { Judgement, Violation } from "../../model/verdict.ts";
 import { listed } from "./judgements.ts";
-import { KnownFaults } from "./known-faults.ts";
+import { isExcused, KnownFaults, type Match } from "./known-faults.ts";
 import { violated } from "./lateness.ts";
 
 /** What a check of rules has examined and found. */
@@ -25,13 +25,17 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
   const { facts, figures } = examined;
   const faults = new KnownFaults(evidence);
   const ofKnown: Violation[] = [];
-  const isNew = (finding: Violation) => {
-    const left = applyKnownBugs(finding, faults, evidence);
-    if (left && left !== finding) ofKnown.push(left);
-    return left === finding;
-  };
-  const fresh = examined.violations.filter(isNew);
-  const warnings = examined.warnings?.filter(isNew) ?? [];
+  const newAmong = (findings: readonly Violation[] = []) =>
+    findings.flatMap((finding) => {
+      const match = faults.take(finding);
+      const left = applyKnownBug(finding, match, evidence);
+      // Only a bug that the user asked to fail on turns a warning into a failure.
+      if (!left || !match || (match.standing !== "retired" && !isExcused(match.standing))) return left ?? [];
+      ofKnown.push(left);
+      return [];
+    });
+  const fresh = newAmong(examined.violations);
+  const warnings = newAmong(examined.warnings);
   const violations = [...fresh, ...ofKnown];
   const known = faults.occurred;
   const rest = { figures, limits: {}, ...(warnings.length > 0 && { warnings }), ...(known.length > 0 && { known }) };
@@ -45,15 +49,16 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
   };
 }
 
-/**
- * Returns the violation itself if it is new, and undefined if a known bug excuses it. If the plan fails on that bug or
- * has retired it, returns a copy that names the bug.
- */
-function applyKnownBugs(violation: Violation, faults: KnownFaults, { plan }: Evidence): Violation | undefined {
-  const fault = faults.take(violation);
-  if (!fault) return violation;
-  if (faults.isRetired(fault)) return { ...violation, text: `retired bug ${fault.id} is back: ${violation.text}` };
-  return plan.failOnKnownFaults ? { ...violation, text: `known bug ${fault.id}: ${violation.text}` } : undefined;
+/** Returns undefined if a known bug excuses a violation. Otherwise returns the violation, which names its match. */
+function applyKnownBug(violation: Violation, match: Match | undefined, { plan }: Evidence): Violation | undefined {
+  if (!match) return violation;
+  const { id } = match.fault;
+  const named = (words: string) => ({ ...violation, text: `${words}: ${violation.text}` });
+  if (match.standing === "retired") return named(`retired bug ${id} is back`);
+  if (match.standing === "absent") return named(`looks like known bug ${id}, but this build passed its probe`);
+  if (match.standing === "unconfirmed")
+    return named(`looks like known bug ${id} (if this build has it, add tolerateBug: ["${id}"] to the project file)`);
+  return plan.failOnKnownFaults ? named(`known bug ${id}`) : undefined;
 }
 
 /** The evidence for a check that writes its own summary. */
@@ -72,17 +77,17 @@ export function withViolations<Options>(judge: (evidence: Judging, options: Opti
     const failing: Violation[] = [];
     const excused: Violation[] = [];
     const fails = (violation: Violation) => {
-      const left = applyKnownBugs(violation, faults, evidence);
+      const left = applyKnownBug(violation, faults.take(violation), evidence);
       (left ? failing : excused).push(left ?? violation);
       return left !== undefined;
     };
     const judgement = judge({ ...evidence, fails }, options);
     const known = [...faults.occurred, ...(judgement.known ?? [])];
     // The usual summary of a pass would deny what the known bugs did.
-    const isExcused = excused.length > 0 && judgement.outcome === "passed" && !judgement.notJudged;
+    const isOnlyKnown = excused.length > 0 && judgement.outcome === "passed" && !judgement.notJudged;
     return {
       ...judgement,
-      ...(isExcused && { summary: `only known bugs broke the rule: ${summaryOf(excused)}` }),
+      ...(isOnlyKnown && { summary: `only known bugs broke the rule: ${summaryOf(excused)}` }),
       ...violated(evidence, [...failing, ...(judgement.violations ?? [])]),
       ...(known.length > 0 && { known }),
     };
@@ -100,7 +105,7 @@ export function merged(
   causeOf: (finding: Violation) => string,
 ): Violation[] {
   const faults = new KnownFaults(evidence);
-  const groups = Map.groupBy(findings, (one) => `${faults.take(one)?.id} ${causeOf(one)}`);
+  const groups = Map.groupBy(findings, (one) => `${faults.take(one)?.fault.id} ${causeOf(one)}`);
   return [...groups.values()].flatMap(([first, ...more]) =>
     first ? { ...first, ...(more.length > 0 && { count: more.length + 1 }) } : [],
   );

@@ -203,7 +203,7 @@ class Errors {
     const others = [...this.#otherGroups.values()]
       .flatMap((groups) => [...groups.values()].map((group) => this.#recorded(group)))
       .sort((a, b) => Number(!a.isGrave) - Number(!b.isGrave) || countOf(a) - countOf(b) || a.at - b.at);
-    const byFault = Map.groupBy(others, (group) => this.#known.take(errorViolation(group, this.#active)));
+    const byFault = Map.groupBy(others, (group) => this.#known.take(errorViolation(group, this.#active))?.fault);
     const groups = [
       ...[...byFault.values()].flatMap((alike) => alike.slice(0, MOST_GROUPS)),
       ...[...this.#usualGroups].map(([usual, group]) => ({

@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { CHAIN_RULE_EVENTS } from "../node/chain-rules.ts";
+import { ProbesSchema } from "../node/known-fault.ts";
 import { loggedPanic, nodeStop } from "../node/node-stop.ts";
 import { figures, JudgementSchema } from "./judgement-schema.ts";
 import { LOG_EVENTS } from "./log-events.ts";
@@ -17,6 +18,8 @@ export type NodeProcess = v.InferOutput<typeof nodeProcess>;
 
 /** For a build of the node that nomos-run doesn't know: the known release whose configuration format it accepts. */
 const treatedAs = v.optional(v.string());
+/** What the probes of known bugs have found in a build of the real node. Older runs lack it. */
+const probes = v.optional(ProbesSchema);
 
 const programBuild = v.object({
   name: v.string(),
@@ -35,6 +38,7 @@ const programBuild = v.object({
   scriptPath: v.optional(v.string()),
   isUntried: v.optional(v.boolean()),
   treatedAs,
+  probes,
 });
 /** A named program, its version, and the checksum of its file or image. A simulation has no checksum. */
 export type ProgramBuild = v.InferOutput<typeof programBuild>;
@@ -86,9 +90,10 @@ export const EVENT_SCHEMAS = {
   }),
   /**
    * The version of the real nodes, with `+` and the commit if they report one. Known bugs are looked up by this
-   * version. For an unknown build, `treatedAs` is the known release whose configuration format it accepts.
+   * version. For an unknown build, `treatedAs` is the known release whose configuration format it accepts. `probes`
+   * says for each known bug with a probe whether it is `present` in the build, `absent` or `undecided`.
    */
-  "build.found": v.object({ version: v.string(), treatedAs }),
+  "build.found": v.object({ version: v.string(), treatedAs, probes }),
   /** The time at which slot 0 starts, on the run's clock. */
   "chain.scheduled": v.object({ chainStart: ms, slotMs: ms }),
   /** A node's process started. `by` shows whether the deployment, a fault or something outside the run started it. */

@@ -44,6 +44,13 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
   readonly onlyInReleases?: true;
 }
 
+/** What the probe of each known bug has found in one build. A bug that has no probe is missing. */
+export const ProbesSchema = v.record(v.string(), v.picklist(["present", "absent", "undecided"]));
+export type Probes = v.InferOutput<typeof ProbesSchema>;
+
+/** In a list of tolerated bugs, this name stands for every known bug. */
+export const ALL_BUGS = "all";
+
 /** An entry in a node kind's built-in list of known bugs. */
 export type BuildFault = KnownFault & Required<Pick<KnownFault, "confirmedIn">>;
 

@@ -19,6 +19,7 @@ import type { Manifest, PrivateNote, SnapshotSupport } from "../snapshot.ts";
 import type { ValidationError } from "../validation-error.ts";
 import type { BuildPart } from "./build-parts.ts";
 import type { ChainLedger } from "./chain-ledger.ts";
+import type { Probes } from "./known-fault.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { CallOptions, NodeClient, Transport } from "./node-client.ts";
 import type { Stopping } from "./node-stop.ts";
@@ -248,6 +249,7 @@ export interface PreparedNodes {
   readonly build?: string;
   /** For a build of the node that nomos-run doesn't know: the known release whose configuration format it accepts. */
   readonly treatedAs?: string;
+  readonly probes?: Probes;
   /** The plan's named programs, in the plan's order. Any node may switch to any of them. */
   readonly programs?: readonly PreparedProgram[];
   /** Set if a node refuses its state once the time of slot 0 has changed. */

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { ProgramBuild } from "../../model/events/events.ts";
+import type { Probes } from "../../model/node/known-fault.ts";
 import type { Executable, PrepareRequest } from "../../model/node/node-program.ts";
 import type { PlannedProgram } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
@@ -19,6 +20,7 @@ import { readFinished } from "./unknown/finished.ts";
 
 export interface Build extends LogosProgram {
   readonly executable: Executable;
+  readonly probes?: Probes;
   /** Absent if the plan names no programs. */
   readonly named?: ProgramBuild;
 }
@@ -30,7 +32,12 @@ export type Place = PlannedProgram["source"];
  * Finds each program, one after another, because a cluster can query only one image at a time.
  * @param usual the place of the programs that have no source of their own
  */
-export async function findBuilds(request: PrepareRequest, env: Variables, usual: Place): Promise<Build[]> {
+export async function findBuilds(
+  request: PrepareRequest,
+  env: Variables,
+  usual: Place,
+  probesOf?: (path: string | undefined) => Promise<Probes>,
+): Promise<Build[]> {
   const { plan, runId, runInImage: run } = request;
   const wanted: readonly Partial<PlannedProgram>[] = plan.programs ?? [{}];
   const { nodeVersion } = readEnvironment(env).values;
@@ -44,6 +51,7 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
       const program = await findProgram({ ...settings, source, ...(dialect && { dialect }) }, env);
       const executable = { path: program.path, ...(image && { image: image.name }) };
       const treatedAs = program.treatedAs ?? program.leadsTo;
+      const probes = probesOf && { probes: await probesOf(image ? undefined : program.path) };
       const named = name && {
         name,
         version: program.fullVersion,
@@ -51,8 +59,9 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
         ...(treatedAs !== undefined && { treatedAs }),
         ...(source?.digest && { genesisDigest: source.digest }),
         ...(await checksumOf(program.path, image, env)),
+        ...probes,
       };
-      return { ...program, executable, ...(named && { named }) };
+      return { ...program, executable, ...probes, ...(named && { named }) };
     } catch (thrown) {
       throw name === undefined ? thrown : inProgram(name, thrown, builds);
     }
@@ -70,7 +79,7 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
   return builds;
 }
 
-function pathOf(place: Place, env: Variables): string | undefined {
+export function pathOf(place: Place, env: Variables): string | undefined {
   if (place?.type === "checkout") return findCheckout(place.name, env).program;
   if (place?.type === "release") return join(env["HOME"] ?? "/", releaseFolder(place.name), PROGRAM);
   return place?.type === "file" ? place.name : undefined;

@@ -1,7 +1,7 @@
 import type { BuildFault } from "../../model/node/known-fault.ts";
 import { RELEASE_FAULTS } from "./release-faults.ts";
 
-/** The builds that were run, and whose sources were read, to confirm the known bugs in this list. */
+/** The builds in which runs have shown the known bugs in this list, or whose sources still have their causes. */
 const AUGUST_2026 = ["3ae4ba9f4"];
 const DECEMBER_2026 = ["0.4.4", "f54c0c21f"];
 /** The first release known to include the fixes of October 2026. Some releases of 0.3 may have them too. */
@@ -129,7 +129,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     // different cause.
     anyOf: [{ usualError: "no peers" }, { usualError: null }],
     upstream: "libp2p/rust-libp2p#5097",
-    confirmedIn: [...AUGUST_2026, "0.4.4", "f54c0c21f"],
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     id: "deaf-after-peers-restart",
@@ -141,7 +141,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     // few fresh blocks that way.
     where: { peersDownMs: QUICK, receivedPercent: { atMost: 30 } },
     upstream: "libp2p/rust-libp2p#5097",
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     id: "dead-link-after-restart",
@@ -150,7 +150,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     kind: "dead-link",
     where: { downMs: QUICK },
     upstream: "libp2p/rust-libp2p#5097",
-    confirmedIn: [...AUGUST_2026, "0.4.4"],
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     // Every stop ends in a panic, and the panic hook calls `exit`. That call destroys the thread pool of rapidsnark,
@@ -162,7 +162,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     // With real proofs, any node may be proving a block that it never publishes, so any hang in the exit matches. Dev
     // proofs cause this bug only with Blend, so other trials of a search still report a hang as new.
     where: { mayBeProving: true },
-    confirmedIn: [...AUGUST_2026, "f54c0c21f"],
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     id: "withdrawal-lost",
@@ -170,7 +170,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "chain-rules",
     kind: "provider-request-lost",
     where: { request: "withdraw", isNonceTaken: true },
-    confirmedIn: AUGUST_2026,
+    confirmedIn: [...AUGUST_2026, "0.4.4"],
   },
   {
     id: "wallet-behind",
@@ -178,7 +178,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "chain-rules",
     kind: "wallet-behind",
     where: { asTipMoved: true },
-    confirmedIn: [...AUGUST_2026, "0.4.4"],
+    confirmedIn: [...AUGUST_2026, ...DECEMBER_2026],
   },
   {
     id: "included-but-pending",
@@ -219,7 +219,7 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
       signal: "SIGABRT",
       afterPanic: { pattern: "^Cannot drop a runtime in a context where blocking is not allowed" },
     },
-    confirmedIn: ["0.4.4"],
+    confirmedIn: DECEMBER_2026,
   },
   {
     // The API's server outlives the framework, and its handlers expect that they can still reach a service.

@@ -165,7 +165,7 @@ async function metricsFormOf(check: (patch: Json) => Promise<string | null>): Pr
  * Returns the program's path, which must be absolute because each node runs in its own folder. By default, it searches
  * the PATH and then the folder where the task `setup-node` installs it.
  */
-function locate(given: string | undefined, env: Variables): string {
+export function locate(given: string | undefined, env: Variables): string {
   const installed = () => findTool(join(env["HOME"] ?? "/", `.${PROGRAM}`, PROGRAM), env);
   const path = findTool(given ?? PROGRAM, env) ?? (given === undefined ? installed() : null);
   if (path === null) throw missing(given);

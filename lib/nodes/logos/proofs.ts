@@ -4,17 +4,20 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { NotCopyable } from "../../host/dev-proofs/embedded-keys.ts";
 import { cachedTestCopy, runsTestCopy } from "../../host/dev-proofs/test-copy.ts";
 import { programDigest } from "../../host/programs/running-program.ts";
+import type { Probes } from "../../model/node/known-fault.ts";
 import type { ProgramSource } from "../../model/node/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import type { Build } from "./builds.ts";
 import type { LogosProgram } from "./program.ts";
 
-/** The tools that make test copies. */
+/** The tools that make test copies, and that remember a build's known bugs. */
 export interface CopyTools {
   readonly cacheFolder: string | null;
   /** Starts nodes from a build's new test copy. Returns how they fail where the build doesn't, or null if they work. */
   flawOf(original: LogosProgram, copy: string): Promise<string | null>;
+  /** @param path undefined for an image */
+  probesOf(path: string | undefined): Promise<Probes>;
 }
 
 interface Objections {

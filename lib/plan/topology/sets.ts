@@ -34,6 +34,7 @@ const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["workloads.*.name", "Rename workloads in the scenario file."],
   ["workloads.*.custom", "Choose workloads in the scenario file."],
   ["retiredFaults", "Use --retire-bug."],
+  ["toleratedFaults", "Use --tolerate-bug."],
   ["knownFaults", "List known bugs in the scenario file."],
   ["expectations.*.kind", "Choose expectations in the scenario file."],
   ["expectations.*.name", "Rename expectations in the scenario file."],

@@ -85,7 +85,7 @@ export async function prepareLogos(
 ): Promise<PreparedNodes & { readonly dialect: NodeDialect }> {
   const { plan } = request;
   const tracing = tracingOf(readEnvironment(env), plan, env["OTEL_EXPORTER_OTLP_PROTOCOL"]);
-  const given = await findBuilds(request, env, usualPlace(plan, env, path));
+  const given = await findBuilds(request, env, usualPlace(plan, env, path), tools?.probesOf);
   const { builds, proofs, ...ofProofs } = await chooseProofs(given, plan.proofs, tools);
   const first = must(builds[0], "the first program");
   // Name the user's own executable in the results, even if a test copy of it runs instead.
@@ -101,6 +101,7 @@ export async function prepareLogos(
     found: { program, version, ...(first.treatedAs && { isUntried: true }), ...(proofs && { proofs }) },
     build: first.fullVersion,
     ...(treatedAs && { treatedAs }),
+    ...(first.probes && { probes: first.probes }),
     ...(plan.programs && { programs }),
     // A fork digest covers the chain's start time, so that time can't be changed later.
     keepsChainStart: builds.some(

@@ -156,6 +156,7 @@ const DEFAULTS: Readonly<Record<Exclude<keyof ProjectDefaults, keyof FormerDefau
   strict: toggle,
   failOnKnownBugs: toggle,
   retireBug: texts,
+  tolerateBug: texts,
   accept: texts,
   jobs: count(1, "auto"),
   retries: count(0),

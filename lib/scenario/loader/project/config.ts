@@ -70,6 +70,8 @@ export interface ProjectDefaults extends FormerDefaults {
   readonly failOnKnownBugs?: boolean | undefined;
   /** Like `--retire-bug`, which adds to this list. Outside a preset, it applies to every command that has the flag. */
   readonly retireBug?: OneOrMore | undefined;
+  /** Like `--tolerate-bug`, which adds to this list. It applies to the same commands as `retireBug`. */
+  readonly tolerateBug?: OneOrMore | undefined;
   /** Default values for the flag `--accept` of `explore`. Values on the command line are added to these defaults. */
   readonly accept?: OneOrMore | undefined;
   /** Like `--jobs`. */

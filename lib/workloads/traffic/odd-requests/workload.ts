@@ -311,8 +311,8 @@ async function tipOf({ client }: RunningNode, signal: AbortSignal): Promise<{ ti
   }
 }
 
-async function answerTo(
-  { client }: RunningNode,
+export async function answerTo(
+  { client }: Pick<RunningNode, "client">,
   request: Pick<OddRequest, "method" | "path" | "body">,
   signal: AbortSignal,
 ) {
