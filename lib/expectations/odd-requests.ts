@@ -11,6 +11,7 @@ import { undecided } from "./judging/judgements.ts";
 import { judgeViolations, kindsBy, merged } from "./judging/violations.ts";
 import type { BuiltInExpectation } from "./kind.ts";
 import { ODD_REQUESTS_RULES } from "./odd-requests.rules.ts";
+import { dueRewards } from "./operations/late-effects.ts";
 import { withUnsent } from "./operations/unsent-actions.ts";
 
 /** The run notices the exit of a node within this time, in ms. */
@@ -65,7 +66,9 @@ function judge(evidence: Evidence): Judgement {
     const own = allowed.get(asked);
     if (own && own.t <= asked.t + 2 * NOTICE_MS) return findingOf(asked, own, true) ?? [];
     const end = ends.find(({ node, t }) => node === asked.node && t >= asked.sentAt && t <= asked.t + NOTICE_MS);
-    return findingOf(asked, end, false) ?? [];
+    const finding = findingOf(asked, end, false);
+    if (finding?.kind !== "status-5xx" || !asked.isClaim) return finding ?? [];
+    return { ...finding, fields: { ...finding.fields, hasReward: hasReward(evidence, asked, all) } };
   });
   const figures = {
     requests: judged.length,
@@ -83,6 +86,17 @@ function judge(evidence: Evidence): Judgement {
   const cause = ({ kind, fields }: Violation) => `${kind} ${fields["route"]} ${fingerprint(String(fields["said"]))}`;
   const exitsFirst = violations.toSorted((a, b) => Number(b.kind === EXIT) - Number(a.kind === EXIT));
   return judgeViolations(evidence, { facts, figures, violations: merged(evidence, exitsFirst, cause) });
+}
+
+/** Returns true if the run's records show that a node had a reward to claim, and a note for the fee. */
+function hasReward(evidence: Evidence, { node, sentAt, t, asTipMoved }: Asked, all: readonly Asked[]): boolean {
+  const { snapshot, chain, wallets } = evidence.plan;
+  // A Blend provider pays from the same notes, and a scenario may give its nodes too little.
+  if (asTipMoved || snapshot || chain?.blend || wallets.ofNodes) return false;
+  const earlier = all.filter((one) => one.isClaim && one.node === node && one.sentAt <= t);
+  // The node may have carried out a claim that it didn't answer in time.
+  if (earlier.some(({ status }) => status === null || status < 400 || status === 408)) return false;
+  return dueRewards(evidence, { closedSeq: Infinity }, { node, t: sentAt }).length > 0;
 }
 
 const EXIT = "exit-on-request";
@@ -132,7 +146,7 @@ export function findingOf(
   }
   if (status === null) return finding("connection-dropped", `dropped the connection on ${what}`);
   if (status >= 500 && !asked.isRefusal) {
-    const more = { fields: { ...fields, mayLackNotes: !hasFreeNote } };
+    const more = { fields: { ...fields, mayLackNotes: !hasFreeNote, hasReward: false } };
     return finding("status-5xx", `answered ${what} with ${status}: ${said}`, more);
   }
   return isWronglyAccepted(asked) ? finding("malformed-accepted", `answered ${what} with ${status}`) : null;

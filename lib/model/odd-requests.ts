@@ -86,6 +86,10 @@ export interface RouteSample {
   readonly isCostly?: true;
   /** Set if a node pays for the request with a note of the wallet, which it may keep reserved even after a refusal. */
   readonly spendsNote?: true;
+  /** For a payment that the node sends to the chain: the field that names who gets the change. */
+  readonly changeField?: string;
+  /** Set if the request claims the reward for one of the node's blocks. */
+  readonly claimsReward?: true;
   /** Set if the answer is a stream with one value per line. */
   readonly lines?: "finite" | "endless";
   /**

@@ -13,6 +13,7 @@ import { isWorkloadThat } from "../../model/traits.ts";
 import type { Violation } from "../../model/verdict.ts";
 
 type Claim = EventOf<"operation.claimed">;
+type Claiming = Pick<Claim, "node" | "t"> & Partial<Pick<Claim, "n">>;
 
 /**
  * This many reward claims must fail before it is reported. One can fail at an epoch change, or because the wallet lags.
@@ -52,7 +53,7 @@ function stillLocked(
 }
 
 /** Returns the canonical blocks that only this node can have made. */
-function blocksOf({ events }: Evidence, window: Window, node: string) {
+function blocksOf({ events }: Evidence, window: Pick<Window, "closedSeq">, node: string) {
   const leaders = foldLeaders(events);
   return foldChain(events, window.closedSeq).canonical.filter(
     ({ block }) => leaders.get(block)?.leaders.join() === node,
@@ -62,23 +63,30 @@ function blocksOf({ events }: Evidence, window: Window, node: string) {
 /** Finds a node that keeps saying that it has no reward, although it made blocks in an earlier epoch. */
 function lostRewards(evidence: Evidence, window: Window, claims: readonly Claim[]): Violation[] {
   const [first] = claims;
-  if (!first || !claims.every(({ hasNoReward }) => hasNoReward) || mayHaveUsedRewards(evidence, first)) return [];
+  if (!first || !claims.every(({ hasNoReward }) => hasNoReward)) return [];
+  if (evidence.plan.workloads.some(isWorkloadThat("sendsOddRequests"))) return [];
   const { n, node, t } = first;
-  const { events, plan } = evidence;
-  const chain = foldChain(events, window.closedSeq);
-  const view = events.findLast((event) => event.type === "chain.view" && event.node === node && event.t <= t);
-  if (view?.type !== "chain.view" || !chain.isCanonical(view.tip)) return [];
-  const epochStart = view.slot - (view.slot % epochSlots(plan));
-  const due = blocksOf(evidence, window, node).filter(({ slot }) => slot < epochStart);
+  const due = dueRewards(evidence, window, first);
   if (due.length === 0) return [];
   const text = `${node} had no reward to claim ${atTime(t)}, although it made ${counted(due.length, "block")} in earlier epochs`;
   return [{ kind: "reward-lost", text, node, atMs: t, fields: { action: n, blocks: due.length } }];
 }
 
+/** Returns the blocks of earlier epochs whose rewards a node must still have. Claims by odd requests aren't counted. */
+export function dueRewards(evidence: Evidence, window: Pick<Window, "closedSeq">, claim: Claiming) {
+  const { events, plan } = evidence;
+  const view = events.findLast(
+    (event) => event.type === "chain.view" && event.node === claim.node && event.t <= claim.t,
+  );
+  if (view?.type !== "chain.view" || mayHaveUsedRewards(evidence, claim)) return [];
+  const epochStart = view.slot - (view.slot % epochSlots(plan));
+  if (epochStart === 0 || !foldChain(events, window.closedSeq).isCanonical(view.tip)) return [];
+  return blocksOf(evidence, window, claim.node).filter(({ slot }) => slot < epochStart);
+}
+
 /** Returns true if a node may have claimed its rewards before, or lost the record of them through no fault of its own. */
-function mayHaveUsedRewards({ events, plan }: Evidence, { n, node }: Claim): boolean {
-  const sendsOthers = plan.workloads.some((one) => one.custom || isWorkloadThat("sendsOddRequests")(one));
-  if (sendsOthers || hasSteps(plan) || plan.nodeFiles) return true;
+function mayHaveUsedRewards({ events, plan }: Evidence, { n, node }: Claiming): boolean {
+  if (plan.workloads.some(({ custom }) => custom) || hasSteps(plan) || plan.nodeFiles) return true;
   return events.some((event) => {
     // The node may have carried out a claim even though its answer never arrived.
     if (event.type === "action.ended")

@@ -320,6 +320,8 @@ export const TRAFFIC_EVENTS = {
     asTipMoved: v.optional(v.literal(true)),
     /** Set for a payment if the earlier requests can't have spent or reserved all notes of its wallet. */
     hasFreeNote: v.optional(v.literal(true)),
+    /** Set if the request claims the reward for one of the node's blocks. */
+    isClaim: v.optional(v.literal(true)),
   }),
   /** The wallets' notes in the genesis. Amounts are decimal text. */
   "wallets.funded": v.object({

@@ -33,8 +33,9 @@ const OTHER_REASONS =
 
 /** The requests that the node rejects as a client error. Its handlers return status 500 for every error. */
 const MISTAKES: readonly BuildFault["where"][] = [
-  // On these routes, even the unchanged sample request names something unknown, or a reward that the node may lack.
-  { route: oneOf("POST /wallet/sign/ed25519", "POST /channel/deposit", "POST /leader/claim", "POST /sdp/withdrawal") },
+  // On these routes, even the unchanged sample request names something unknown.
+  { route: oneOf("POST /wallet/sign/ed25519", "POST /channel/deposit", "POST /sdp/withdrawal") },
+  { route: "POST /leader/claim", hasReward: false },
   { route: PAYMENTS, mayLackNotes: true },
   { route: PAYMENTS, field: { pattern: "^(?:funding_public_keys|tx_builder|max_tx_fee)\\b" } },
   // The wallet has less than the smallest of these amounts.

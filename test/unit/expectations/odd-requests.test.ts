@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { oddRequests } from "../../../lib/expectations/odd-requests.ts";
 import type { EventData } from "../../../lib/model/events/events.ts";
+import { epochSlots } from "../../../lib/model/node/chain-definition.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
@@ -124,4 +125,36 @@ test("status 500 for a request that leaves out an optional block is no known bug
     ["GET /cryptarchia/headers", "from"],
   ] as const)
     assert.deepEqual(judge({ route, field, oddity: "missing", status: 500 }).found, ["status-5xx"], route);
+});
+
+test("status 500 for a claim is the known bug only if the node may have no reward to claim", () => {
+  const claim = {
+    ...PLAIN,
+    route: "POST /leader/claim",
+    isClaim: true,
+    status: 500,
+    said: "database is corrupt",
+  } as const;
+  const found = (leader: string, isNextEpoch: boolean, ...answers: Partial<EventData<"request.answered">>[]) => {
+    const plan = planOf({ validators: 2, executors: 0 });
+    const slot = epochSlots(plan) - Number(!isNextEpoch);
+    const recording = new Recording(plan).boot().at(1_000, "requests.planned", { routes: 1, requests: 1 });
+    recording.block(1, { leader }).block(2, { slot });
+    for (const [i, answer] of answers.entries()) {
+      const sentAt = slot * plan.consensus.slotMs + 1_000 + i;
+      recording.at(sentAt, "request.answered", { ...claim, sentAt, ...answer });
+    }
+    const { violations, known } = oddRequests.judge({ ...recording.evidence(), knownFaults: LOGOS_KNOWN_FAULTS }, {});
+    return violations?.[0]?.kind ?? known?.[0]?.id;
+  };
+  assert.equal(found(PLAIN.node, true, {}), "status-5xx");
+  for (const excused of [
+    found("validator-1", true, {}),
+    found(PLAIN.node, false, {}),
+    found(PLAIN.node, true, { status: 200 }, {}),
+    found(PLAIN.node, true, { asTipMoved: true }),
+    // Runs of earlier versions don't mark their claims.
+    found(PLAIN.node, true, { isClaim: undefined }),
+  ])
+    assert.equal(excused, "refusals-are-500");
 });

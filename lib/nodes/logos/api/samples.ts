@@ -219,7 +219,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
       "an unknown key": { url: { pk: material.unknown } },
     }),
   ),
-  ownDecision({ method: "POST", path: "/leader/claim" }),
+  ownDecision({ method: "POST", path: "/leader/claim", claimsReward: true }),
   probed(
     post("/mantle/status", ({ tx }) => [tx]),
     statusProbes,
@@ -229,6 +229,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   ownDecision(post("/blend/transactions/disperse", unpayable)),
   {
     ...spending(post("/wallet/transactions/transfer-funds", payment)),
+    changeField: "change_public_key",
     isOwnDecision: true,
     isFatal: ({ body }) => numberAt(body, "amount") === 0n,
   },

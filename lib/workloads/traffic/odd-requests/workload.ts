@@ -10,6 +10,7 @@ import type { Workload } from "../../../model/workload.ts";
 import { inOrder, nodeOf, Outcomes, timeOf } from "../actions.ts";
 import { unknownId } from "../draws.ts";
 import { counterpartsOf } from "../offer.ts";
+import { freeNotes } from "./free-notes.ts";
 import { actionOf, findRequest, type OddRequest, oddRequestsTo } from "./oddities.ts";
 import {
   ANSWER_MS,
@@ -44,6 +45,7 @@ export class OddRequestsWorkload implements Workload {
   /** The listed requests that are known to crash a node. They are sent in `settle`. */
   readonly #held: Numbered[] = [];
   #forkDigest: string | undefined;
+  #reservedBlocks: number | undefined;
   #drawn = 0;
   /** The number of payments that await their answers. */
   #paying = 0;
@@ -70,6 +72,8 @@ export class OddRequestsWorkload implements Workload {
     for (const [n, action] of actions?.entries() ?? []) this.#outcomes.expect(n, action);
     try {
       this.#forkDigest = await forkDigestOf(ctx);
+      if (this.#routes(ctx).some(({ spendsNote }) => spendsNote))
+        this.#reservedBlocks = (await ctx.nodeKind.chainLedger?.())?.reservedBlocks;
       await (actions ? this.#sendList(ctx, actions) : this.#sendAtRate(ctx));
     } finally {
       this.#outcomes.cut(
@@ -220,7 +224,8 @@ export class OddRequestsWorkload implements Workload {
       ...(answer.status === route.refusesWith && { isRefusal: true }),
       isUpAfter: after !== null,
       ...(after && after.tip !== tip && { asTipMoved: true }),
-      ...(route.spendsNote && this.#paying <= freeNotes(ctx) && { hasFreeNote: true }),
+      ...(route.spendsNote && this.#paying <= notesFreeOn(node, ctx, this.#reservedBlocks) && { hasFreeNote: true }),
+      ...(route.claimsReward && !isMalformed && { isClaim: true }),
     });
     if (route.spendsNote) this.#paying--;
     this.#outcomes.end(ctx, n, answer.status === null ? "unknown" : answer.status < 400 ? "done" : "refused");
@@ -236,15 +241,10 @@ interface Prepared {
   readonly request: OddRequest | undefined;
 }
 
-/** Counts the notes of the workload's wallet that the answered requests can't have spent or reserved. */
-function freeNotes({ nodeKind, plan, recorded }: RunContext): number {
+function notesFreeOn({ planned }: RunningNode, { nodeKind, plan, recorded }: RunContext, reservedBlocks?: number) {
   // The run that made a snapshot may have used the wallet.
   if (!recorded || plan.snapshot) return 0;
-  const spending = nodeKind.chain?.routes?.().flatMap((route) => (route.spendsNote ? routeName(route) : []));
-  const taken = recorded
-    .filter((event) => event.type === "request.answered")
-    .filter(({ route, status }) => spending?.includes(route) && (status === null || status < 400 || status >= 500));
-  return REQUEST_WALLET.notes.length - taken.length;
+  return freeNotes(recorded, nodeKind.chain?.routes?.() ?? [], planned.name, reservedBlocks);
 }
 
 /** Sends a request, and returns true if it crashed the node. A crashed node is started again. */
