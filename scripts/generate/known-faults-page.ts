@@ -1,3 +1,4 @@
+import { PROBED_BUGS } from "../../lib/cli/node-doctor/probe-cache.ts";
 import { builtIn } from "../../lib/cli/registry.ts";
 import type { BuildFault } from "../../lib/model/node/known-fault.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
@@ -6,11 +7,20 @@ import { pageWithTables, table } from "./marked-tables.ts";
 export function knownFaultsPage() {
   const rows = [...builtIn().registry.nodeKinds.values()]
     .flatMap(({ knownFaults = [] }) => knownFaults)
-    .map((fault) => [`\`${fault.id}\``, fault.title, `\`${fault.expectation}\``, builds(fault), fault.upstream ?? ""]);
+    .map((fault) => [
+      `\`${fault.id}\``,
+      fault.title,
+      `\`${fault.expectation}\``,
+      hasProbe(fault) ? "yes" : "",
+      builds(fault),
+      fault.upstream ?? "",
+    ]);
   return pageWithTables("docs/known-faults.md", {
-    "known-faults": () => table(["Name", "Bug", "Check", "Confirmed in", "Upstream"], rows),
+    "known-faults": () => table(["Name", "Bug", "Check", "Probe", "Confirmed in", "Upstream"], rows),
   });
 }
+
+const hasProbe = ({ id }: BuildFault) => PROBED_BUGS.some((name) => name === id);
 
 function builds({ confirmedIn, fixedIn, onlyInReleases }: BuildFault): string {
   const fix = fixedIn === undefined ? "" : `; fixed in ${fixedIn}`;

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { parse } from "yaml";
-import { LOGOS_NODE } from "../support/logos-node.ts";
+import { LOGOS_NODE, WITH_RACES } from "../support/logos-node.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../support/program.ts";
 import { undisturbed } from "../support/undisturbed.ts";
 
@@ -11,7 +11,7 @@ import { undisturbed } from "../support/undisturbed.ts";
 function run(t: TestContext, cwd: string, rest: string, ...flags: string[]) {
   const source = `import { nodeKind, scenario } from "nomos-run";\nexport default scenario("starts")${rest}.build();\n`;
   writeFileSync(join(cwd, "starts.scenario.ts"), source);
-  return nomosRun(t, ["starts.scenario.ts", "--seed", "starts", ...flags], { cwd });
+  return nomosRun(t, ["starts.scenario.ts", "--seed", "starts", ...WITH_RACES, ...flags], { cwd });
 }
 
 const EMBEDDED = `

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { doctor } from "../support/doctor.ts";
+import { WITH_RACES } from "../support/logos-node.ts";
 import { writeStandIn } from "../support/planted-builds.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 
@@ -72,7 +73,11 @@ describe("shipped scenarios", { concurrency: 3 }, () => {
         const cwd = scratch(t);
         const node = writeStandIn(join(cwd, "node"), { STAND_IN_VERSION: version });
         const file = join(import.meta.dirname, `../../scenarios/${name}.scenario.ts`);
-        const { code, stdout, stderr } = await nomosRun(t, [file, "--node-bin", node, "--profile", "fast"], { cwd });
+        const { code, stdout, stderr } = await nomosRun(
+          t,
+          [file, "--node-bin", node, "--profile", "fast", ...WITH_RACES],
+          { cwd },
+        );
         assert.equal(code, 0, stdout + stderr);
       });
     }

@@ -12,6 +12,7 @@ import { writeImageArchive } from "../../lib/host/docker/images/write-archive.ts
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV, loadImage, withCluster } from "../cluster/cluster.ts";
 import { NO_DOCKER } from "../needs/k8s/cluster-fixture.ts";
+import { WITH_RACES } from "../support/logos-node.ts";
 import { assertNamed, BUILDS, type Build, writeBuild } from "../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, scratch } from "../support/program.ts";
 import { standInProgram, standInRecipe } from "../support/stand-in-image.ts";
@@ -40,7 +41,7 @@ async function upgradesOn(t: TestContext, deployer: string, provide: (build: Bui
       undisturbed(own, async (cwd) => {
         writeFileSync(join(cwd, "planted.scenario.ts"), scenarioWith(build === "compatible"));
         const programs = [...(await named("old", "old")), ...(await named("new", build))];
-        const args = ["planted.scenario.ts", "--deployer", deployer, ...programs];
+        const args = ["planted.scenario.ts", "--deployer", deployer, ...programs, ...WITH_RACES];
         const { code, stdout, stderr } = await nomosRun(own, args, { cwd, env });
         console.log(stdout + stderr);
         if (build !== "compatible") return assertNamed(cwd, build, stderr);

@@ -10,3 +10,6 @@ export const REAL_NODE = process.env["NOMOS_RUN_TEST_NODE"] || undefined;
 
 /** The program for tests that must pass with both the stand-in and the real node. */
 export const LOGOS_NODE = REAL_NODE ?? STAND_IN;
+
+/** The flags for a run that restarts a node. The stand-in imitates the races of restarts, but is no confirmed build. */
+export const WITH_RACES: readonly string[] = ["--tolerate-bug", "all"];

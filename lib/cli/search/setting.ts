@@ -129,7 +129,7 @@ export function flagsFor(
   const { projectKeys = [] } = args;
   // A comparison needs no list of races, because it runs the old build to see whether that has them too.
   const isCompared = args.has("against") && !nodeKindHas(plan.nodeKind, "isEmbedded");
-  const tolerated = isCompared ? [ALL_BUGS] : (plan.toleratedFaults ?? []);
+  const tolerated = [...new Set([...(isCompared ? [ALL_BUGS] : []), ...(plan.toleratedFaults ?? [])])];
   return [
     ...["preset", "config", "no-config"].flatMap((flag) =>
       args.values(flag).flatMap((value) => flagWords(flag, value)),

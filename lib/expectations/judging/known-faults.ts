@@ -73,8 +73,9 @@ export class KnownFaults {
     if (retiredFaults.includes(fault.id)) return "retired";
     const all = this.#buildsAt(finding).map((build) => standingIn(fault, build));
     const standing = STANDINGS.find((one) => all.includes(one)) ?? (fault.confirmedIn ? "presumed" : "confirmed");
-    const isTolerated = toleratedFaults.includes(fault.id) || toleratedFaults.includes(ALL_BUGS);
-    return standing === "unconfirmed" && isTolerated ? "presumed" : standing;
+    // A partial fix can pass a probe, so the user may overrule that, but only by the bug's name.
+    const isNamed = toleratedFaults.includes(fault.id) && (standing === "absent" || standing === "unconfirmed");
+    return isNamed || (standing === "unconfirmed" && toleratedFaults.includes(ALL_BUGS)) ? "presumed" : standing;
   }
 
   /** Returns the builds that may have caused a finding. There are none if the run didn't start the nodes. */

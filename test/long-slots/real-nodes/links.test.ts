@@ -8,6 +8,7 @@ import { processesOf, signalProcess } from "../../../lib/host/processes/processe
 import { cleanRun } from "../../../lib/host/processes/runs.ts";
 import { markedProcesses } from "../../support/chain-fixture.ts";
 import { eventually } from "../../support/eventually.ts";
+import { WITH_RACES } from "../../support/logos-node.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
@@ -73,7 +74,9 @@ describe("real nodes behind relays", { concurrency: 3 }, () => {
   it("a partition takes effect on a node that has restarted and isn't connected yet", (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "cut.scenario.ts"), CUT_AFTER_RESTART);
-      const { code, stdout, stderr } = await nomosRun(t, ["cut.scenario.ts", "--node-bin", STAND_IN], { cwd });
+      const { code, stdout, stderr } = await nomosRun(t, ["cut.scenario.ts", "--node-bin", STAND_IN, ...WITH_RACES], {
+        cwd,
+      });
       assert.equal(code, 0, stdout + stderr);
       const effects = readEvents(latestRun(cwd)).flatMap((event) =>
         event.type === "fault.effective" ? event.seen : [],
@@ -84,7 +87,7 @@ describe("real nodes behind relays", { concurrency: 3 }, () => {
   it("if a node starts during a partition and exits because it can't download the chain, the run starts it again", (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "alone.scenario.ts"), ALONE);
-      const args = ["alone.scenario.ts", "--seed", "alone", "--node-bin", STAND_IN];
+      const args = ["alone.scenario.ts", "--seed", "alone", "--node-bin", STAND_IN, ...WITH_RACES];
       const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
       assert.equal(code, 0, stdout + stderr);
       const own = readEvents(latestRun(cwd)).filter((event) => "node" in event && event.node === "validator-2");
@@ -96,7 +99,7 @@ describe("real nodes behind relays", { concurrency: 3 }, () => {
   it("real nodes keep their star topology through a delay, a wrong clock, a partition and a restart of its hub", (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "star.scenario.ts"), SCENARIO);
-      const args = ["star.scenario.ts", "--seed", "star", "--node-bin", STAND_IN];
+      const args = ["star.scenario.ts", "--seed", "star", "--node-bin", STAND_IN, ...WITH_RACES];
       const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
       assert.equal(code, 0, stdout + stderr);
       const events = readEvents(latestRun(cwd));

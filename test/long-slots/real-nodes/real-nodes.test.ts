@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import type { RunEvent } from "../../../lib/model/events/events.ts";
-import { LOGOS_NODE, REAL_NODE } from "../../support/logos-node.ts";
+import { LOGOS_NODE, REAL_NODE, WITH_RACES } from "../../support/logos-node.ts";
 import { MAIN_PATH } from "../../support/marks.ts";
 import { latestRun, nomosRun, readEvents, readReport, scenario, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
@@ -52,7 +52,10 @@ describe("real nodes", { concurrency: 3 }, () => {
         LOG_LEVEL: "ERROR",
         HTTP_HOST: "127.0.0.1:1",
       };
-      const { code, stdout, stderr } = await nomosRun(t, ["real.scenario.ts", "--seed", "real"], { cwd, env });
+      const { code, stdout, stderr } = await nomosRun(t, ["real.scenario.ts", "--seed", "real", ...WITH_RACES], {
+        cwd,
+        env,
+      });
       assert.equal(code, 0, stdout + stderr);
       const folder = latestRun(cwd);
       const { nodeKind, verdict, expectations } = readReport(folder);

@@ -19,6 +19,13 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
       const { code, differing, saved } = await doctor(t, env, REAL_NODE);
       assert.deepEqual([code, differing, replay(saved)], [0, [], []]);
       assert.equal(JSON.parse(saved).clock, STEADY_CLOCK.at(-1) ?? "real");
+      assert.partialDeepStrictEqual(JSON.parse(saved).knownBugs, {
+        "final-block-served-twice": "present",
+        "refusals-are-500": "present",
+        "too-large-is-500": "present",
+        "zero-transfer": "present",
+        "dial-nobody": "present",
+      });
       for (const { secret } of walletKeys(PLAN)) assert.ok(!saved.includes(secret));
     },
   );

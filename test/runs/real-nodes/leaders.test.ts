@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
+import { WITH_RACES } from "../../support/logos-node.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
@@ -25,7 +26,11 @@ async function run(t: TestContext, source: string, env: Record<string, string>) 
   const cwd = scratch(t);
   writeFileSync(join(cwd, "leaders.scenario.ts"), source);
   const node = writeStandIn(join(cwd, "node"), { STAND_IN_PAUSE_FACTOR: "0.05", ...env });
-  const { stdout, stderr } = await nomosRun(t, ["leaders.scenario.ts", "--node-bin", node, ...STEADY_CLOCK], { cwd });
+  const { stdout, stderr } = await nomosRun(
+    t,
+    ["leaders.scenario.ts", "--node-bin", node, ...WITH_RACES, ...STEADY_CLOCK],
+    { cwd },
+  );
   const { expectations, verdict } = readReport(latestRun(cwd));
   const judged = expectations.find(({ kind }) => kind === "propagation");
   assert.ok(judged?.outcome === "passed", stdout + stderr);

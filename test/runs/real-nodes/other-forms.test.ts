@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { FLAW_KINDS, FLAWS, type Flaw } from "../../../lib/workloads/traffic/operations/flaws.ts";
+import { WITH_RACES } from "../../support/logos-node.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { variants } from "../../support/repeats.ts";
@@ -28,7 +29,7 @@ async function run(
 ) {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "forms.scenario.ts"), source);
-  const args = ["forms.scenario.ts", "--node-bin", writeStandIn(join(cwd, "node"), env), ...flags];
+  const args = ["forms.scenario.ts", "--node-bin", writeStandIn(join(cwd, "node"), env), ...WITH_RACES, ...flags];
   const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
   const folder = latestRun(cwd);
   const report = readReport(folder);

@@ -3,6 +3,7 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { checkedDigest } from "../../../lib/host/files/file-digest.ts";
+import { WITH_RACES } from "../../support/logos-node.ts";
 import { assertNamed, writeBuild } from "../../support/planted-builds.ts";
 import { EXECUTABLE, latestRun, nomosRun, readEvents, scratch } from "../../support/program.ts";
 import { variants } from "../../support/repeats.ts";
@@ -36,7 +37,7 @@ describe("an upgrade of processes", { concurrency: 2 }, () => {
     it(`an upgrade to the build ${build} fails, and names both versions`, (t) =>
       undisturbed(t, async (cwd) => {
         const args = [writeScenario(cwd), ...named(writeBuild(cwd, "old"), writeBuild(cwd, build))];
-        const { stdout, stderr } = await nomosRun(t, [...args, ...STEADY_CLOCK], { cwd });
+        const { stdout, stderr } = await nomosRun(t, [...args, ...WITH_RACES, ...STEADY_CLOCK], { cwd });
         assertNamed(cwd, build, stdout + stderr);
       }));
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { LOGOS_NODE } from "../../support/logos-node.ts";
+import { LOGOS_NODE, WITH_RACES } from "../../support/logos-node.ts";
 import { latestRun, nomosRun, readReport } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
@@ -63,7 +63,7 @@ export default scenario("waits")
 test("a waiting step on logos nodes keeps waiting during a real timer or a download, but fails if a wallet can't pay its fee", (t) =>
   undisturbed(t, async (cwd) => {
     writeFileSync(join(cwd, "waits.scenario.ts"), WAITS);
-    const args = ["waits.scenario.ts", "--node-bin", LOGOS_NODE, ...STEADY_CLOCK];
+    const args = ["waits.scenario.ts", "--node-bin", LOGOS_NODE, ...WITH_RACES, ...STEADY_CLOCK];
     const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
     assert.equal(code, 1, stdout + stderr);
     assert.match(

@@ -1,4 +1,4 @@
-import { worded } from "../command/formats.ts";
+import { isChanged, worded } from "../command/formats.ts";
 import { isSince, version } from "../command/version.ts";
 
 export interface Answer {
@@ -42,8 +42,11 @@ export class Refusal extends Error {
   }
 }
 
-export const failure = (code: number, message: string): Refusal =>
-  new Refusal(isSince("0.2.1") ? json({ code, message: worded(message) }, code) : text(code, message));
+/** The change `client-errors` fixes the known bug that gives every refusal the status 500. */
+export function failure(status: number, message: string): Refusal {
+  const code = status === 500 && isChanged("client-errors") ? 400 : status;
+  return new Refusal(isSince("0.2.1") ? json({ code, message: worded(message) }, code) : text(code, message));
+}
 
 /** In 0.2.0, an unknown block or transaction looks like an unknown route. */
 export const notFound = (): Refusal => (isSince("0.2.1") ? failure(404, "Not found") : new Refusal(empty(404)));

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { PROBED_BUGS } from "../../../lib/cli/node-doctor/probe-cache.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { notJudged } from "../../../lib/expectations/judging/judgements.ts";
-import { knownFaultsFor, withAbsentFaults } from "../../../lib/expectations/judging/known-faults.ts";
+import { isLikelyIn, knownFaultsFor, withAbsentFaults } from "../../../lib/expectations/judging/known-faults.ts";
 import { judgeViolations } from "../../../lib/expectations/judging/violations.ts";
-import { type KnownFault, recognises } from "../../../lib/model/node/known-fault.ts";
+import { type KnownFault, type Probes, recognises } from "../../../lib/model/node/known-fault.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import type { Violation } from "../../../lib/model/verdict.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
@@ -218,4 +219,83 @@ test("a known bug of real nodes is recognised whatever the node's error text, un
   assert.equal(refused("larger-than-block"), "too-large-is-500");
   assert.equal(refused("message-too-long"), "too-large-is-500");
   assert.deepEqual([refused("no-inputs"), refused("larger-than-block", 503)], [undefined, undefined]);
+});
+
+const LISTED = { ...FAULT, confirmedIn: ["0.3.1", "abcdef012"], fixedIn: "0.3.4" };
+const PULL_REQUEST = "0.0.0+1234567";
+
+function onBuild(version: string, probes: Probes, changes: Partial<Plan> = {}) {
+  return judged([fall()], LISTED, recorded(changes).at(0, "build.found", { version, probes }));
+}
+
+test("a probe decides whether a build has a known bug, and only a clean probe makes the bug fail", () => {
+  assert.deepEqual(onBuild(PULL_REQUEST, { [id]: "present" }).known, [{ id, title, upstream, count: 1 }]);
+  assert.equal(onBuild(PULL_REQUEST, { [id]: "undecided" }).known?.[0]?.unconfirmed, true);
+  for (const version of [PULL_REQUEST, "0.3.1"]) {
+    const { outcome, summary } = onBuild(version, { [id]: "absent" }, { toleratedFaults: ["all"] });
+    assert.deepEqual(
+      [outcome, summary],
+      ["failed", "looks like known bug short-fall, but this build passed its probe: it fell"],
+    );
+  }
+});
+
+test("a bug that is tolerated by its name is excused despite a clean probe", () => {
+  assert.equal(onBuild(PULL_REQUEST, { [id]: "absent" }, { toleratedFaults: [id] }).outcome, "passed");
+});
+
+test("a build that brings a fixed bug back fails, although its probe finds the bug", () => {
+  assert.equal(onBuild("0.3.5", { [id]: "present" }).outcome, "failed");
+});
+
+test("a race is excused only where it is confirmed or tolerated, and the failure gives the line to add", () => {
+  assert.equal(onBuild("0.0.0+abcdef0", {}).outcome, "passed");
+  assert.match(
+    onBuild(PULL_REQUEST, {}).summary,
+    /^looks like known bug short-fall .*tolerateBug: \["short-fall"\].*: it fell$/,
+  );
+  const tolerating = (name: string, version = PULL_REQUEST) =>
+    onBuild(version, {}, { toleratedFaults: [name] }).outcome;
+  assert.deepEqual([tolerating(id), tolerating("all"), tolerating("other")], ["passed", "passed", "failed"]);
+  assert.equal(tolerating(id, "0.3.4"), "failed", "that release has the fix");
+  assert.equal(onBuild(PULL_REQUEST, {}, { toleratedFaults: [id], retiredFaults: [id] }).outcome, "failed");
+});
+
+test("a warning that looks like an unconfirmed race stays a warning", () => {
+  const recording = recorded().at(0, "build.found", { version: PULL_REQUEST, probes: {} });
+  const { outcome, warnings, known } = judged([], LISTED, recording, [fall()]);
+  assert.deepEqual([outcome, known], ["passed", undefined]);
+  assert.match(warnings?.[0]?.text ?? "", /^looks like known bug short-fall/);
+});
+
+test("in a network of two builds, a known bug is excused only on the nodes whose build has it", () => {
+  const recording = recorded();
+  for (const [i, probe] of (["present", "absent"] as const).entries()) {
+    const program = { name: probe, version: PULL_REQUEST, probes: { [id]: probe } };
+    recording.at(0, "node.started", { node: `validator-${i}`, start: 1, handle: "", by: "run", program });
+  }
+  const on = (node: string) => judged([fall({}, { node })], LISTED, recording).outcome;
+  assert.deepEqual(["validator-0", "validator-1"].map(on), ["passed", "failed"]);
+});
+
+test("a comparison presumes that an old build from source has a known bug, unless its probe is clean", () => {
+  const likely = (version: string, probes: Probes) => isLikelyIn(LISTED, { version, probes });
+  assert.deepEqual([likely(PULL_REQUEST, {}), likely(PULL_REQUEST, { [id]: "absent" })], [true, false]);
+  assert.deepEqual([likely("0.3.2", {}), likely("0.3.2", { [id]: "present" })], [false, true]);
+});
+
+test("--tolerate-bug changes only the plans of real nodes, and refuses an unknown name", () => {
+  const on = (nodeKind: string, ...toleratedFaults: string[]) =>
+    resolve(mesh().build(), { drawnSeed: "1", nodeKind, toleratedFaults }, builtIn().registry).plan.toleratedFaults;
+  assert.deepEqual([on("logos", "wallet-behind"), on("logos", "all")], [["wallet-behind"], ["all"]]);
+  assert.equal(on("embedded", "wallet-behind", "all"), undefined);
+  assert.throws(() => on("logos", "walet-behind"), /no known bug "walet-behind" to tolerate/);
+});
+
+test("each probe belongs to a known bug", () => {
+  for (const name of PROBED_BUGS)
+    assert.ok(
+      LOGOS_KNOWN_FAULTS.some((fault) => fault.id === name),
+      name,
+    );
 });

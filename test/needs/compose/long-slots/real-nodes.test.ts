@@ -9,6 +9,7 @@ import { buildImage } from "../../../../lib/host/docker/images/image.ts";
 import { filesAt, type RootFile } from "../../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { eventually } from "../../../support/eventually.ts";
+import { WITH_RACES } from "../../../support/logos-node.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../../support/program.ts";
 import { quickLogosProgram, STAND_IN, standInProgram, standInRecipe } from "../../../support/stand-in-image.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
@@ -65,7 +66,7 @@ describe("real nodes in containers", { concurrency: 2 }, () => {
         LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await quickLogosProgram()]),
       };
       writeFileSync(join(cwd, "contained.scenario.ts"), SCENARIO);
-      const args = ["contained.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5"];
+      const args = ["contained.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5", ...WITH_RACES];
       const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env });
       assert.equal(code, 0, stdout + stderr);
       const { runId, inventory } = readReport(latestRun(cwd));

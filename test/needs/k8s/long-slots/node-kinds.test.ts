@@ -6,6 +6,7 @@ import type { RootFile } from "../../../../lib/host/docker/images/root-files.ts"
 import { writeImageArchive } from "../../../../lib/host/docker/images/write-archive.ts";
 import { IN_IMAGES, KZG_FILE } from "../../../../lib/nodes/nomos/places.ts";
 import { loadImage } from "../../../cluster/cluster.ts";
+import { WITH_RACES } from "../../../support/logos-node.ts";
 import { THOROUGH } from "../../../support/marks.ts";
 import { latestRun, readReport, scenario, scratch } from "../../../support/program.ts";
 import { quickLogosProgram, STAND_IN, standInProgram, standInRecipe } from "../../../support/stand-in-image.ts";
@@ -31,7 +32,7 @@ test("the k8s backend checks and runs real nodes from an image, and restarts one
   const calls = `.inscriptionsWith((messages) => messages.rate(1)).enableNodeControl().withRunDuration("30s")
     .chaosWith((chaos) => chaos.restart({ at: "5s", targets: "validator-1" }))`;
   await undisturbed(t, async (cwd) => {
-    const args = [threeNodes(cwd, calls), ...ON_K8S, "--set", "consensus.f=0.5"];
+    const args = [threeNodes(cwd, calls), ...ON_K8S, "--set", "consensus.f=0.5", ...WITH_RACES];
     const { events, folder } = await passes(t, cwd, args, { ...NO_DOCKER, LOGOS_BLOCKCHAIN_NODE_IMAGE: image });
     assert.equal(readReport(folder).nodeKind, "logos");
     assert.ok(events.some(({ type }) => type === "fault.healed"));
