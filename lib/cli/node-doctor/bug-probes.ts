@@ -75,7 +75,7 @@ class Nodes {
   }
 }
 
-function unlessCoded<T>(work: Promise<T>): Promise<T | undefined> {
+export function unlessCoded<T>(work: Promise<T>): Promise<T | undefined> {
   return work.catch((thrown: unknown) => {
     if (thrown instanceof CodedError) return undefined;
     throw thrown;

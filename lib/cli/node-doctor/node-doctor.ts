@@ -27,7 +27,7 @@ import { listenForInterrupts } from "../interrupts.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
 import { onSomeClock } from "../search/clock.ts";
-import { probeBugs } from "./bug-probes.ts";
+import { probeBugs, unlessCoded } from "./bug-probes.ts";
 import { copyTools } from "./copy-tools.ts";
 import { bugsToProbe, describeBuild } from "./first-look.ts";
 import { cacheProbes, UNDECIDED } from "./probe-cache.ts";
@@ -94,13 +94,10 @@ export async function examineNode(
     let knownBugs: KnownBugs | undefined;
     if (works && !("refusal" in program)) {
       progress = "probing for known bugs";
-      const found = await onSite(
-        program,
-        runId,
-        interrupts.first,
-        (site) => probeBugs(site, bugsToProbe(program)),
-        used,
-      );
+      const probe = (site: Site) => probeBugs(site, bugsToProbe(program));
+      // Trouble in the probes leaves their bugs undecided, and must not cost the user the report.
+      const found = (await unlessCoded(onSite(program, runId, interrupts.first, probe, used))) ?? {};
+      interrupts.first.throwIfAborted();
       await cacheProbes(program.original, found, context.env);
       const probed = { ...describeBuild(program), probes: { ...UNDECIDED, ...found } };
       knownBugs = Object.fromEntries(LOGOS_KNOWN_FAULTS.map((fault) => [fault.id, standingIn(fault, probed)]));

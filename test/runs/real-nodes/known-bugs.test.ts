@@ -16,6 +16,8 @@ export default scenario("refusal")
   .build();
 `;
 
+const RELEASE = { STAND_IN_VERSION: "0.4.4" };
+
 function project(t: TestContext) {
   const cwd = scratch(t);
   writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
@@ -44,12 +46,12 @@ test("a build is probed once, and fails if a bug that its probe didn't find come
   skip,
 }, async (t) => {
   const { cwd, script, cache, command, run, probed } = project(t);
-  const node = keyedNode(cwd, writeStandIn(script, { STAND_IN_CHANGE: "client-errors" }));
+  const node = keyedNode(cwd, writeStandIn(script, { ...RELEASE, STAND_IN_CHANGE: "client-errors" }));
   await run(node, 0);
   assert.equal(probed(), "absent");
 
-  // The executable keeps its checksum, so the run must take the earlier result.
-  writeStandIn(script, { STAND_IN_CHANGE: "" });
+  // The executable keeps its checksum, so the run must take the earlier result, although the table lists the release.
+  writeStandIn(script, RELEASE);
   rmSync(join(cwd, "starts.txt"));
   assert.match(await run(node, 1), /looks like known bug refusals-are-500/);
   assert.equal(readFileSync(join(cwd, "starts.txt"), "utf8"), `${node}\n`);
