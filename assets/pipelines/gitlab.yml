@@ -41,7 +41,8 @@ nomos-run:scenarios:
       fi
       #include name-node.sh
       shard="${CI_NODE_INDEX:-1}"
-      nomos-run run @TESTS@@CONFIG@ --shard "$shard/${CI_NODE_TOTAL:-1}" --out "nomos-results/shard-$shard"
+      # Known races aren't confirmed for a new commit. The job compare finds out whether it has made one worse.
+      nomos-run run @TESTS@@CONFIG@ --tolerate-bug all --shard "$shard/${CI_NODE_TOTAL:-1}" --out "nomos-results/shard-$shard"
   artifacts:
     when: always
     expire_in: 14 days

@@ -63,8 +63,8 @@ function mayBeOfEarlierEra({ plan, blocks }: Facts, tx: string, { slot }: SeenEv
 /** Returns true if a block is known to have had room for more transactions. */
 export function hadRoom(facts: Facts, { block, txs }: SeenEvent): boolean {
   const bytes = facts.all("block.used").find((used) => used.block === block)?.bytes ?? Infinity;
-  const eras = facts.plan.chain?.eras ?? [];
-  const mostTxs = Math.min(ROOMY.txs, ...eras.flatMap((era) => era.blockTransactions ?? []));
+  const { eras = [], settings = {} } = facts.plan.chain ?? {};
+  const mostTxs = Math.min(ROOMY.txs, ...[settings, ...eras].flatMap((one) => one.blockTransactions ?? []));
   // Half of an era's limit leaves room for any transaction that is as large as those which the block has.
   const mostBytes = Math.min(ROOMY.bytes, ...eras.flatMap(({ blockBytes }) => (blockBytes ? blockBytes / 2 : [])));
   return txs.length === 0 || (txs.length < mostTxs && bytes < mostBytes);

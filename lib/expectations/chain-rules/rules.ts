@@ -129,7 +129,7 @@ function firstOfLike(found: readonly Violation[], evidence: Evidence): readonly 
       nameViolation(finding)?.way,
       node,
       lateSinceMs === undefined,
-      known.take(finding)?.fault.id,
+      known.keyOf(finding),
       excuses.explains(finding),
       Object.values(others).filter((one) => typeof one !== "number"),
     ]);

@@ -67,6 +67,12 @@ export class KnownFaults {
     return match;
   }
 
+  /** Returns a key that only findings with the same known bug and standing share, so that an excuse hides no failure. */
+  keyOf(finding: Violation): string {
+    const match = this.take(finding);
+    return `${match?.fault.id} ${match?.standing}`;
+  }
+
   /** Returns the strictest standing of a bug among the builds that may have caused a finding. */
   #standingAt(fault: KnownFault, finding: Violation): BugStanding {
     const { retiredFaults = [], toleratedFaults = [] } = this.#evidence.plan;
@@ -111,7 +117,14 @@ export function standingIn(fault: KnownFault, build: Build): BugStanding {
   if (probe === "present" || probe === "absent") return probe;
   if (isOneOf(fault.confirmedIn, build)) return "confirmed";
   // Runs of earlier versions have recorded no probes, and must keep their verdicts.
-  return probe === "undecided" || !build.probes ? "presumed" : "unconfirmed";
+  return probe === "undecided" || !build.probes || isEarlierRelease(fault, build) ? "presumed" : "unconfirmed";
+}
+
+/** Returns true for a release that came before one with the bug, or before its fix. No later commit can change it. */
+function isEarlierRelease({ confirmedIn = [], fixedIn }: KnownFault, { version }: Build): boolean {
+  const [release = ""] = version.split("+");
+  const isLater = (name: string) => name.includes(".") && release.localeCompare(name, "en", { numeric: true }) < 0;
+  return release !== FROM_SOURCE && (fixedIn !== undefined || confirmedIn.some(isLater));
 }
 
 /**

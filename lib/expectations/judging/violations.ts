@@ -1,7 +1,7 @@
 import type { Evidence } from "../../model/expectation.ts";
 import type { Judgement, Violation } from "../../model/verdict.ts";
 import { listed } from "./judgements.ts";
-import { isExcused, KnownFaults, type Match } from "./known-faults.ts";
+import { KnownFaults, type Match } from "./known-faults.ts";
 import { violated } from "./lateness.ts";
 
 /** What a check of rules has examined and found. */
@@ -30,7 +30,7 @@ export function judgeViolations(evidence: Evidence, examined: Examined): Judgeme
       const match = faults.take(finding);
       const left = applyKnownBug(finding, match, evidence);
       // Only a bug that the user asked to fail on turns a warning into a failure.
-      if (!left || !match || (match.standing !== "retired" && !isExcused(match.standing))) return left ?? [];
+      if (!left || !match || (match.standing !== "retired" && !evidence.plan.failOnKnownFaults)) return left ?? [];
       ofKnown.push(left);
       return [];
     });
@@ -55,9 +55,12 @@ function applyKnownBug(violation: Violation, match: Match | undefined, { plan }:
   const { id } = match.fault;
   const named = (words: string) => ({ ...violation, text: `${words}: ${violation.text}` });
   if (match.standing === "retired") return named(`retired bug ${id} is back`);
-  if (match.standing === "absent") return named(`looks like known bug ${id}, but this build passed its probe`);
-  if (match.standing === "unconfirmed")
-    return named(`looks like known bug ${id} (if this build has it, add tolerateBug: ["${id}"] to the project file)`);
+  const advice = `add tolerateBug: ["${id}"] to the project file`;
+  if (match.standing === "absent")
+    return named(
+      `looks like known bug ${id}, but this build passed its probe (if it has a part of the bug, ${advice})`,
+    );
+  if (match.standing === "unconfirmed") return named(`looks like known bug ${id} (if this build has it, ${advice})`);
   return plan.failOnKnownFaults ? named(`known bug ${id}`) : undefined;
 }
 
@@ -105,7 +108,7 @@ export function merged(
   causeOf: (finding: Violation) => string,
 ): Violation[] {
   const faults = new KnownFaults(evidence);
-  const groups = Map.groupBy(findings, (one) => `${faults.take(one)?.fault.id} ${causeOf(one)}`);
+  const groups = Map.groupBy(findings, (one) => `${faults.keyOf(one)} ${causeOf(one)}`);
   return [...groups.values()].flatMap(([first, ...more]) =>
     first ? { ...first, ...(more.length > 0 && { count: more.length + 1 }) } : [],
   );

@@ -19,6 +19,7 @@ export const NodeSettingsSchema = v.strictObject({
   peerSearchMs: timer,
   timeRequestMs: timer,
   uncleWindow: count,
+  blockTransactions: count,
   downloadBatch: count,
   downloadsServed: count,
   orphanLimit: count,
@@ -53,6 +54,10 @@ export function optionOf(setting: string): string {
  * Returns those node settings on which all nodes of a chain must agree. The other settings affect only the node that
  * has them.
  */
-export function chainSettingsOf({ uncleWindow, learningRate }: NodeSettings = {}): NodeSettings {
-  return { ...(uncleWindow && { uncleWindow }), ...(learningRate !== undefined && { learningRate }) };
+export function chainSettingsOf({ uncleWindow, blockTransactions, learningRate }: NodeSettings = {}): NodeSettings {
+  return {
+    ...(uncleWindow && { uncleWindow }),
+    ...(blockTransactions && { blockTransactions }),
+    ...(learningRate !== undefined && { learningRate }),
+  };
 }

@@ -5,7 +5,7 @@ import type { Plan } from "../../model/plan.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
-import { type Dialect, isWhole } from "./dialect.ts";
+import { type Dialect, isAbleTo, isWhole } from "./dialect.ts";
 import { type LogosProgram, PROGRAM } from "./program.ts";
 
 /** The features that a plan needs and this release lacks. */
@@ -26,6 +26,11 @@ export function releaseLimits(
   // Check for mining support only if nomos-run writes the deployment file itself. For a build from a checkout, the
   // checkout's template shows whether it can mine.
   const lacking = isWhole(program.dialect) ? miningValidationErrors(plan, program.dialect, release) : [];
+  if (plan.chain?.settings?.blockTransactions && !isAbleTo(program.dialect, "eras")) {
+    const message = `chainWith sets blockTransactions, but nomos-run can't change that limit for ${release}`;
+    const hint = "Remove the setting, or use release 0.4.0 or later with --node-bin alone.";
+    lacking.push(unsupported("chain.settings.blockTransactions", message, hint));
+  }
   const warnings = untriedWarnings(program, release);
   if (program.metricsForm !== null) return { validationErrors: lacking, warnings };
   const lack = `${release} accepts no known setting for pushing metrics over HTTP`;

@@ -30,6 +30,8 @@ export interface LibraryOptions {
   readonly nodeKind?: string;
   /** If true, a plan that asks too much of its nodes is refused instead of adjusted automatically. */
   readonly strict?: boolean;
+  /** The known bugs of real nodes to excuse in a build for which they aren't confirmed, or `["all"]`. */
+  readonly tolerateBug?: readonly string[];
   /** How long the workloads of `run` send traffic. The profile doesn't shorten this time, and `deploy` ignores it. */
   readonly duration?: Duration;
   /** Replaces fields of the plan by their dotted paths: `{ "wallets.count": 5 }`. */
@@ -56,6 +58,7 @@ const FORMS: Readonly<Record<keyof LibraryOptions, readonly [form: string, is: (
   deployer: ["text: the name of a backend", isText],
   strict: ["true or false", (value) => typeof value === "boolean"],
   nodeKind: ["text: the name of a node kind", isText],
+  tolerateBug: ["a list of names of known bugs", (value) => Array.isArray(value) && value.every(isText)],
   duration: ["a duration, such as 90s", (value) => isText(value) || typeof value === "number"],
   set: [
     "an object with a text, a number, true or false for each path",
@@ -97,6 +100,7 @@ export function readOptions(parts: Parts, written: WrittenPlan, options: Library
     nodeKind,
     kindOfFile,
     strict: options.strict,
+    toleratedFaults: options.tolerateBug,
     durationMs: duration === undefined ? undefined : durationMs(duration),
     sets: Object.entries(set).map(([path, value]) => ({ path, value: String(value), at: `set ${path}` })),
   };

@@ -79,6 +79,8 @@ export interface SettingsOptions {
   readonly timeRequest?: Duration;
   /** The maximum age, in blocks, of an uncle block that a new block may refer to; 1 by default. */
   readonly uncleWindow?: number;
+  /** The most transactions of a block; 1,024 by default. Needs release 0.4.0 or later. */
+  readonly blockTransactions?: number;
   /** The maximum number of blocks in one answer to a download request; 1,000 by default. */
   readonly downloadBatch?: number;
   /** The maximum number of downloads that a node serves at once; 10 by default. */
@@ -227,6 +229,7 @@ const SETTINGS: Readonly<Record<SettingName, (call: string, value: unknown) => R
   peerSearchMs: readTimer,
   timeRequestMs: readTimer,
   uncleWindow: readCount,
+  blockTransactions: readCount,
   downloadBatch: readCount,
   downloadsServed: readCount,
   orphanLimit: readCount,

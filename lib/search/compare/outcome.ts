@@ -132,7 +132,9 @@ export function toAccept(outcome: Outcome): string[] {
   const entries = entriesOf(outcome);
   const isChange = ({ name }: Entry) => !/^(finding|known bug|lead) /.test(currentName(name));
   const changes = entries.new.filter(isChange).flatMap((one) => [one, ...symptomsOf(one, outcome).filter(isChange)]);
-  const more = [...[...changes, ...entries.differs.filter(blinds)].map(({ name }) => name), ...untestedThemes(outcome)];
+  // A new bug may be what has cut a theme short, and its fix then needs no accepted theme.
+  const themes = entries.new.every(isChange) ? untestedThemes(outcome) : [];
+  const more = [...[...changes, ...entries.differs.filter(blinds)].map(({ name }) => name), ...themes];
   return more.length > 0 ? [...new Set([...outcome.accept, ...more])] : [];
 }
 

@@ -120,14 +120,14 @@ export class Questions {
 
   /**
    * True while the first round of trials has priority over the reruns that confirm bugs. Reruns go first until they
-   * could have confirmed two bugs, and then get one run per trial. Once the comparison has failed, they always wait,
+   * could have confirmed one bug, and then get one run per trial. Once the comparison has failed, they always wait,
    * because they can't change its verdict.
    */
   get mayProofsWait(): boolean {
     const { trial = [], confirm = [] } = Object.groupBy(this.#table.rows, ({ purpose }) => purpose);
     // Don't count the first run of each compatibility test as a rerun.
     const tests = new Set(confirm.flatMap(({ scenario }) => this.compatibility?.wayOf({ id: scenario }) ?? []));
-    return this.decider.hasFailed || confirm.length - tests.size >= 2 * USUAL_PROOF_RUNS + trial.length;
+    return this.decider.hasFailed || confirm.length - tests.size >= USUAL_PROOF_RUNS + trial.length;
   }
 
   /** Asks whether two different builds can work together. */

@@ -18,7 +18,7 @@ import { withSize } from "../generate/draw.ts";
 import { driveFor, RECONNECT_MS } from "../generate/episodes.ts";
 import { type Planner, resolvedIfValid } from "../generate/planner.ts";
 import type { Space } from "../generate/space.ts";
-import { QUICK_K, throughEpochs, withChain } from "../generate/themes/settings.ts";
+import { QUICK_K, throughEpochs, withChain, withQuickStart } from "../generate/themes/settings.ts";
 import { withDrive, withExpectation, withFewFeeNotes, withWallets, withWorkload } from "../generate/themes/theme.ts";
 import type { Side } from "../runs/entries.ts";
 import { idOf, type Scenario } from "../runs/table.ts";
@@ -66,10 +66,14 @@ export class Scenarios {
   readonly #blockMs: number;
   readonly #k: number;
 
-  constructor({ base, nodes: [fewest] }: Pick<Space, "base" | "nodes">, builds: Builds, planner: Planner) {
+  constructor(space: Pick<Space, "base" | "nodes" | "build">, builds: Builds, planner: Planner) {
     this.#builds = builds;
     this.#planner = planner;
-    const whole = emptied(base, planner);
+    const {
+      base,
+      nodes: [fewest],
+    } = space;
+    const whole = withQuickStart(emptied(base, planner), space);
     const size = Math.min(roster(base.topology).length, Math.max(fewest, FEW_NODES));
     const small = { ...whole, topology: withSize(whole.topology, size) };
     const empty = resolvedIfValid(small, planner) ? small : whole;

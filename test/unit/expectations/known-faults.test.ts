@@ -4,7 +4,7 @@ import { PROBED_BUGS } from "../../../lib/cli/node-doctor/probe-cache.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { notJudged } from "../../../lib/expectations/judging/judgements.ts";
 import { isLikelyIn, knownFaultsFor, withAbsentFaults } from "../../../lib/expectations/judging/known-faults.ts";
-import { judgeViolations } from "../../../lib/expectations/judging/violations.ts";
+import { judgeViolations, merged } from "../../../lib/expectations/judging/violations.ts";
 import { type KnownFault, type Probes, recognises } from "../../../lib/model/node/known-fault.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import type { Violation } from "../../../lib/model/verdict.ts";
@@ -233,7 +233,10 @@ test("a probe decides whether a build has a known bug, and only a clean probe ma
     const { outcome, summary } = onBuild(version, { [id]: "absent" }, { toleratedFaults: ["all"] });
     assert.deepEqual(
       [outcome, summary],
-      ["failed", "looks like known bug short-fall, but this build passed its probe: it fell"],
+      [
+        "failed",
+        'looks like known bug short-fall, but this build passed its probe (if it has a part of the bug, add tolerateBug: ["short-fall"] to the project file): it fell',
+      ],
     );
   }
 });
@@ -266,6 +269,18 @@ test("a warning that looks like an unconfirmed race stays a warning", () => {
   assert.match(warnings?.[0]?.text ?? "", /^looks like known bug short-fall/);
 });
 
+test("a plan that fails on known bugs also fails on a warning that looks like one", () => {
+  const recording = recorded({ failOnKnownFaults: true }).at(0, "build.found", { version: PULL_REQUEST, probes: {} });
+  assert.equal(judged([], LISTED, recording, [fall()]).outcome, "failed");
+});
+
+test("a race is presumed in a release that is older than one which has it, but not in a later release", () => {
+  const { fixedIn: _, ...unfixed } = LISTED;
+  const on = (version: string, fault: KnownFault) =>
+    judged([fall()], fault, recorded().at(0, "build.found", { version, probes: {} })).outcome;
+  assert.deepEqual([on("0.3.0", unfixed), on("0.3.2", unfixed), on("0.3.2", LISTED)], ["passed", "failed", "passed"]);
+});
+
 test("in a network of two builds, a known bug is excused only on the nodes whose build has it", () => {
   const recording = recorded();
   for (const [i, probe] of (["present", "absent"] as const).entries()) {
@@ -274,6 +289,12 @@ test("in a network of two builds, a known bug is excused only on the nodes whose
   }
   const on = (node: string) => judged([fall({}, { node })], LISTED, recording).outcome;
   assert.deepEqual(["validator-0", "validator-1"].map(on), ["passed", "failed"]);
+
+  const both = ["validator-0", "validator-1"].map((node) => fall({}, { node }));
+  for (const findings of [both, both.toReversed()]) {
+    const kept = merged({ ...recording.evidence(), knownFaults: [LISTED] }, findings, () => "one cause");
+    assert.equal(judged(kept, LISTED, recording).outcome, "failed", "the excused finding stands for no other");
+  }
 });
 
 test("a comparison presumes that an old build from source has a known bug, unless its probe is clean", () => {

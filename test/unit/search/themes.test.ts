@@ -192,6 +192,14 @@ test(
   },
 );
 
+test("the first round gives blocks room for more transactions only if the build is known to have eras", () => {
+  const { logos, inRealTime } = forRealNodes();
+  const settingsFor = (more: object) =>
+    smallestSpace({ ...inRealTime, ...more }, logos.resolve(inRealTime.base)).base.chain?.settings?.blockTransactions;
+  const builds = [{ build: { refusedSettings: [], lacks: [] } }, { build: { refusedSettings: [], lacks: ["eras"] } }];
+  assert.deepEqual([...builds, { build: undefined }].map(settingsFor), [2_048, undefined, undefined]);
+});
+
 test("a mixed network of logos nodes lasts four epochs, also if the planner raises k", () => {
   const { logos, inRealTime } = forRealNodes();
   const builds = { old: { name: "old", nodes: [] }, new: { name: "new", nodes: [], mayBeTwin: true } } as const;

@@ -18,6 +18,7 @@ export const LOGOS_SETTINGS: VariedSettings = {
   peerSearchMs: [5_000, 60_000, 1_000],
   timeRequestMs: [5_000],
   uncleWindow: [3, 12],
+  blockTransactions: [2_048],
   learningRate: [0.25, 1, 0],
   downloadBatch: [2, 3, 8],
   downloadsServed: [1, 2],
@@ -69,7 +70,7 @@ export function settingsValidationErrors({ chain, deployer, nodeFiles, snapshot,
       .map((name) => unsupported(`chain.settings.${name}`, `${name} ${why}`, hint));
   return [
     ...refuse(
-      nodeFiles ? ["uncleWindow", "learningRate"] : [],
+      nodeFiles ? ["uncleWindow", "blockTransactions", "learningRate"] : [],
       "is part of the deployment file, which nomos-run doesn't write for these nodes",
       "Set it in that file, or with deploymentPatch.",
     ),

@@ -31,7 +31,7 @@ export const logosPeer: PeerRules = {
       ? bytesToHex(v.is(boundSchema, body) ? bytes : new Writer().u64(bytes.length).bytes(bytes).finish())
       : null;
   },
-  proofReason: /Ledger\(InvalidProof\)|InvalidLeaderProof|reason: InvalidProof/,
+  proofReason: /Ledger\(InvalidProof\)|InvalidLeaderProof|Invalid proof of leadership|reason: InvalidProof/,
   provoked:
     /^(?:Failed to process block|Error processing (?:(?:reconstructed|orphan downloader) block|block from proposal)|Proposal header failed the checks|invalid proposal signature|Failed to reconstruct block from proposal: NoMatching|LeaderProof verification failed|Error while (?:fetching blocks|starting download|processing incoming request)|Failed to enqueue block for orphan processing)/,
 };

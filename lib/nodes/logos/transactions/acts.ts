@@ -61,7 +61,7 @@ export function logosOperations({ chain }: Pick<Plan, "chain">, notes: NoteSchem
       messages: 254,
       messageBytes: Math.floor((blockBytes * 7) / 8),
       blockBytes,
-      blockTxs: least(ECONOMY.max_transactions, "blockTransactions"),
+      blockTxs: least(chain?.settings?.blockTransactions ?? ECONOMY.max_transactions, "blockTransactions"),
     },
     tipAfter: notes.messageId,
     overHttp: {

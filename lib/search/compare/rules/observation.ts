@@ -35,6 +35,7 @@ import type { State } from "../entry.ts";
 import { type Case, type Description, isSaved, type Question, type Round, type Ruling } from "../question.ts";
 import { ALONE } from "../scenarios.ts";
 import { ENOUGH_SHARED, type Seen } from "../seen.ts";
+import { causesSplit } from "../split.ts";
 import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
 import { answersAlike, type Wording } from "../wording.ts";
 import {
@@ -430,8 +431,9 @@ export class ObservationQuestion implements Question {
       ],
       seconds,
       proofRuns: Math.max(USUAL_PROOF_RUNS, tries.own + tries.other),
-      // The table of known bugs describes earlier builds, so the old build nearly always has such a bug too.
-      mayWait: this.observation.topic === "known bug",
+      // The table of known bugs describes earlier builds, so the old build nearly always has such a bug too. A bug that a
+      // repeat has missed needs so many runs that it would leave no time to find others.
+      mayWait: this.observation.topic === "known bug" || one.hits < one.repeats,
     };
     return { ...round, ...(this.#aloneFirst(one) ?? this.#smallerFirst(one)) };
   }
@@ -523,8 +525,9 @@ export class ObservationQuestion implements Question {
     return !this.#failingBuilds.has("new");
   }
 
-  /** True if the first run of each case has the failure only on nodes of the new build. */
+  /** True if the first run of each case has the failure only on new nodes, or if the other nodes refused its block. */
   get sparesOldNodes(): boolean {
+    if (this.#cases.some(({ first }) => causesSplit(first, this.name))) return true;
     return this.#failingBuilds.has("new") && !this.#failingBuilds.has("old");
   }
 

@@ -1,4 +1,5 @@
 /** The themes that change the settings of the chain and the nodes. Shrinking tries to restore the defaults. */
+
 import type { Random } from "../../../core/random.ts";
 import { type ChainDefinition, DEFAULT_BLEND, epochSlots } from "../../../model/node/chain-definition.ts";
 import type { NodeKind } from "../../../model/node/node-kind.ts";
@@ -7,6 +8,7 @@ import type { Plan } from "../../../model/plan.ts";
 import { DEFAULT_STAKE } from "../../../plan/bounds.ts";
 import type { WrittenDocument } from "../../../plan/written.ts";
 import type { Candidate } from "../../shrink/candidate.ts";
+import type { Space } from "../space.ts";
 import { type Subject, type Theme, type ThemeDraw, withDrive } from "./theme.ts";
 
 export const SHORTEST_EPOCH = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
@@ -96,6 +98,19 @@ export const otherSettings: Theme = {
     }
   },
 };
+
+/**
+ * At each start, a node with eras works out how many mined rewards fit into its largest proposal. That takes half of its
+ * CPU time in a short run, but next to none once all of them fit, as they do with this many transactions in a block.
+ */
+const QUICK_START_TRANSACTIONS = 2_048;
+
+/** Makes the nodes of a short run start faster. No such run fills a block with transactions. */
+export function withQuickStart(document: WrittenDocument, { build }: Pick<Space, "build">): WrittenDocument {
+  const { chain, nodeFiles, snapshot } = document;
+  if (!build || build.lacks.includes("eras") || nodeFiles || snapshot || chain?.publicNetwork) return document;
+  return withChain(document, { settings: { blockTransactions: QUICK_START_TRANSACTIONS, ...chain?.settings } });
+}
 
 export function lacksFeature(
   { nodeKind }: Subject,

@@ -37,6 +37,7 @@ import {
   throughEpochs,
   withChain,
   withQuickFinality,
+  withQuickStart,
 } from "./settings.ts";
 import type { Theme, ThemeDraw } from "./theme.ts";
 import { withDrive, withWorkload } from "./theme.ts";
@@ -67,7 +68,7 @@ export function smallestSpace(space: Space, { forecast }: ResolvedPlan): Space {
   return {
     ...space,
     isSmallest: true,
-    base: short,
+    base: withQuickStart(short, space),
     nodes: fewest,
     layouts: layouts.includes("full") ? ["full"] : layouts,
     faultCount: [0, 0],

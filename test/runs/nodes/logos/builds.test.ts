@@ -128,6 +128,12 @@ function withLearningRate(checkout: string, rate: number): string {
   return checkout;
 }
 
+test("a build whose limit of transactions nomos-run can't change refuses the setting blockTransactions", async (t) => {
+  const roomy = network().chainWith({ settings: { blockTransactions: 2_048 } });
+  const { refusals } = await prepare({ ...plannedForRealNodes(roomy.build()), nodeSource: standInCheckout(t) });
+  assert.match(JSON.stringify(refusals), /sets blockTransactions, but nomos-run can't change that limit/);
+});
+
 test("a node checkout runs and is judged with the plan's chain settings, whether a flag or the scenario's program() names the checkout", async (t) => {
   const checkout = withLearningRate(standInCheckout(t), 0.9);
   const tuned = network().chainWith({ settings: { learningRate: 0, uncleWindow: 3 } });

@@ -281,6 +281,12 @@ test("the operations workload's wallets have enough funds for a declaration unde
   assert.equal(deployment.cryptarchia.sdp_config.min_stake.threshold, 1);
 });
 
+test("the setting blockTransactions limits the blocks of the first era, and later eras keep it", () => {
+  const chain = { settings: { blockTransactions: 2_048 }, eras: [{ epoch: 1 }] };
+  const { eras } = filesFor(chain, "validator-0", "0.4.4").deployment;
+  assert.deepEqual([eras[0].cryptarchia.max_transactions, eras[1].cryptarchia.max_transactions], [2_048, 2_048]);
+});
+
 test("an era keeps what the era before it and the patch of the first era have set", () => {
   const { deployment } = filesFor(
     {

@@ -177,6 +177,12 @@ test("a comparison skips and names a search theme that the builds don't support,
   assert.match(comparisonPage(outcome, { trials: 1, themes: {} }).join(), /invalid-blocks: its blocks have an unknown/);
 });
 
+test("a comparison doesn't suggest accepting a theme while a new bug may have cut it short", () => {
+  const spoilt = { spoiltThemes: ["wrong-transactions"] };
+  assert.deepEqual(toAccept(outcomeWith([], spoilt)), ["theme wrong-transactions"]);
+  assert.deepEqual(toAccept(outcomeWith([{ state: "new", name: "finding ledger" }], spoilt)), []);
+});
+
 test("the accept list that a comparison suggests keeps the accepted names, and adds incompatibilities and unmet assumptions, but no bugs", () => {
   const entries: Entry[] = [
     ...["upgrade", "mixed network", "finding ledger", "known bug a"].map((name) => ({ state: "new" as const, name })),

@@ -346,6 +346,28 @@ test("a rule that old nodes keep on the same chain takes five reruns to confirm,
   assert.equal(await rerunsToConfirm({ rule: { node: "a" } }), 9);
 });
 
+test("an invalid transaction at which the builds' chains fork takes five reruns to confirm", async () => {
+  const traces = { ...FORK, rule: { rule: "wrong-included", atMs: 60_000 } };
+  const { runs } = await compared(splitWithRule(), { traces });
+  const firstRound = runs.slice(
+    0,
+    runs.findLastIndex(({ purpose }) => purpose === "trial"),
+  );
+  assert.equal(firstRound.filter(({ scenario }) => scenario === "2").length - 1, 5);
+});
+
+test("a failure that a repeat has missed gets no more runs until the first round has ended", async () => {
+  let count = 0;
+  const flaky: Script = ({ scenario, side }) => (scenario === "1" && side !== "old" && ++count !== 3 ? ["rule"] : []);
+  const { runs, outcome } = await compared(flaky, { traces: ON_NEW_NODE });
+  const firstRound = runs.slice(
+    0,
+    runs.findLastIndex(({ purpose }) => purpose === "trial"),
+  );
+  assert.ok(firstRound.filter(({ scenario }) => scenario === "1").length <= 6);
+  assert.deepEqual(listed(outcome, "new"), [[NAMES.rule]]);
+});
+
 test("a bug that few reruns have confirmed gets the usual number after the first round, which can show that it is old", async () => {
   const { runs } = await compared(steady(["rule"]), { traces: ON_NEW_NODE });
   const afterRound = runs.slice(runs.findLastIndex(({ purpose }) => purpose === "trial") + 1);

@@ -56,11 +56,15 @@ function sharedParameters(plan: NetworkPlan): Json {
 
 /** Returns the parameters of an era, with those for blocks, gas and rewards. */
 export function parametersWith(plan: NetworkPlan, economy: Json): Json {
+  const { blockTransactions } = plan.chain?.settings ?? {};
   return merge(merge(sharedParameters(plan), { cryptarchia: economy }), {
     blend: {
       core: { scheduler: { cover: { replication_factor: 0 } }, expected_deliveries_per_observation_window: 60 },
     },
-    cryptarchia: { sdp_config: { service_params: [{ inactivity_period: blendSettingsOf(plan).inactivityEpochs }] } },
+    cryptarchia: {
+      ...(blockTransactions && { max_transactions: blockTransactions }),
+      sdp_config: { service_params: [{ inactivity_period: blendSettingsOf(plan).inactivityEpochs }] },
+    },
   });
 }
 
@@ -87,8 +91,14 @@ const OWN_CHAIN: Dialect = {
   ...OF_0_3,
   abilities: ["fees", "uncles", "mining", "eras"],
   namesVersion: true,
-  // The case `changed-body` tests the root of a downloaded block with a true header.
-  forgeWays: { "wrong-body-root": "gossip", "uncle-with-false-signature": null, "uncle-with-false-proof": null },
+  // A node checks a block's own proof before its body and the proofs of its uncles, and it drops a block of slot 0
+  // without a word, as older than its last final block. The case `changed-body` tests the root with a true header.
+  forgeWays: {
+    "wrong-body-root": null,
+    "slot-zero": null,
+    "uncle-with-false-signature": null,
+    "uncle-with-false-proof": null,
+  },
   stateVersion: 2,
   keyFiles,
   genesis: (order) => genesisBlock({ ...FORM, hasFork: true }, order),

@@ -63,7 +63,7 @@ function dialectOf(form: Form, spellRate: (rate: number) => Json): Dialect {
     notes: privateNotes(form),
     downloads: "canonical",
     // The proof signs the header, so there is no signature to forge. A node checks it before it rebuilds a gossiped block.
-    forgeWays: { ...V0_4.forgeWays, "false-signature": null, "wrong-body-root": null, "unknown-parent": "download" },
+    forgeWays: { ...V0_4.forgeWays, "false-signature": null, "unknown-parent": "download" },
     genesis: (order) => genesisBlock(form, order),
     deployment(plan, _chain, genesis) {
       const first = merge(parametersWith(plan, economy()), {
