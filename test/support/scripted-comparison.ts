@@ -111,7 +111,14 @@ function runOf(job: Job): ScriptedRun {
  */
 export async function compared(
   script: Script,
-  { trials = 6, maxRuns = Infinity, jobs = 1, accept = [] as string[], traces = {} as Traces } = {},
+  {
+    trials = 6,
+    maxRuns = Infinity,
+    jobs = 1,
+    accept = [] as string[],
+    traces = {} as Traces,
+    lengths = {} as Record<string, number>,
+  } = {},
 ) {
   const runs: (ScriptedRun & { readonly trial: Trial; readonly purpose: Purpose })[] = [];
   const budget = new AbortController();
@@ -131,7 +138,7 @@ export async function compared(
   });
   queue.listeners.push(({ scenario, side, job, trial, purpose }) => {
     if (runs.push({ ...runOf(job), trial, purpose }) >= maxRuns) budget.abort();
-    questions.take({ scenario, first: trial, seconds: 1 }, side);
+    questions.take({ scenario, first: trial, seconds: lengths[runOf(job).scenario] ?? 1 }, side);
   });
   const ways = {
     mixed: () => scenarioNamed("mixed network", 0),

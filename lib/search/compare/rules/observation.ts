@@ -433,7 +433,7 @@ export class ObservationQuestion implements Question {
       proofRuns: Math.max(USUAL_PROOF_RUNS, tries.own + tries.other),
       // The table of known bugs describes earlier builds, so the old build nearly always has such a bug too. A bug that a
       // repeat has missed needs so many runs that it would leave no time to find others.
-      mayWait: this.observation.topic === "known bug" || one.hits < one.repeats,
+      mayWait: this.observation.topic === "known bug" || open.some(({ hits, repeats }) => hits < repeats),
     };
     return { ...round, ...(this.#aloneFirst(one) ?? this.#smallerFirst(one)) };
   }
@@ -488,7 +488,10 @@ export class ObservationQuestion implements Question {
   #aloneFirst({ scenario }: Case): Partial<Round> | undefined {
     if (this.side !== "mixed" || !this.observation.failure || scenario.trial === undefined) return undefined;
     const untried = ALONE.filter((side) => this.#background.table.resultsOf(scenario, side).length === 0);
-    return untried.length > 0 ? { wanted: untried.map((side) => ({ scenario, side, runs: 1 })) } : undefined;
+    // These runs go before the repeats of other failures, because they tell the most.
+    return untried.length > 0
+      ? { wanted: untried.map((side) => ({ scenario, side, runs: 1 })), seconds: 0 }
+      : undefined;
   }
 
   /**

@@ -58,7 +58,14 @@ function stateOf(mine: Trial, old: Trial, elsewhere: readonly Trial[] = []) {
   const caseOf = (id: string, first: Trial) => ({ scenario: { id, jobFor: () => assert.fail() }, first, seconds: 1 });
   for (const [i, trial] of elsewhere.entries()) seen.add(caseOf(`other ${i}`, trial), "old");
   const table = { resultsOf: (_: unknown, side: Side) => results[side] };
-  const background = { table, sample: [], seen, smaller: () => [], isExplained: () => false };
+  const background = {
+    table,
+    sample: [],
+    seen,
+    smaller: () => [],
+    isExplained: () => false,
+    sparesOldNodes: () => false,
+  };
   const question = new ObservationQuestion(observationsOf(mine)[0] ?? assert.fail("no failure"), "new", background);
   question.add(caseOf("own", mine));
   for (let round = question.rule().next; round; round = question.rule().next) {

@@ -368,6 +368,18 @@ test("a failure that a repeat has missed gets no more runs until the first round
   assert.deepEqual(listed(outcome, "new"), [[NAMES.rule]]);
 });
 
+test("the repeats of bugs in short scenarios don't keep a later bug from its first run on each build", async () => {
+  const bugs: Record<string, Shown[]> = { 1: ["rule"], 2: ["delay"], 3: ["crash"], 4: ["other rule"] };
+  const script: Script = ({ scenario, side }) => (side === "old" ? [] : (bugs[scenario] ?? []));
+  const { runs } = await compared(script, { trials: 8, lengths: { 4: 10 }, accept: [NAMES.rule] });
+  const firstRound = runs.slice(
+    0,
+    runs.findLastIndex(({ purpose }) => purpose === "trial"),
+  );
+  const sides = firstRound.filter(({ scenario }) => scenario === "4").map(({ side }) => side);
+  assert.deepEqual([...new Set(sides)], ["mixed", "old", "new"]);
+});
+
 test("a bug that few reruns have confirmed gets the usual number after the first round, which can show that it is old", async () => {
   const { runs } = await compared(steady(["rule"]), { traces: ON_NEW_NODE });
   const afterRound = runs.slice(runs.findLastIndex(({ purpose }) => purpose === "trial") + 1);
