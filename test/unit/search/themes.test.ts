@@ -181,6 +181,7 @@ test(
     }
     const offering = documents.find(({ workloads }) => workloads.some(({ kind }) => kind === "test-peer"));
     assert.equal(offering?.chain?.settings?.uncleWindow, 12);
+    assert.match(JSON.stringify(offering?.workloads), /copy-before-download/);
     const sent = documents.flatMap(actionsOf).flatMap(({ action }) => [action["kind"], action["flaw"]]);
     const had = new Set([...sent, ...documents.flatMap(faultsOf).map(({ kind }) => kind)]);
     const all = [...OPERATION_KINDS, ...FLAWS, ...possibleFaults(first), "declare", "withdraw"];

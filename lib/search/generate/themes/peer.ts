@@ -12,7 +12,9 @@ import { lacksSetting, widestUncleWindow, withChain } from "./settings.ts";
 import { type Theme, type ThemeDraw, withDrive, withWorkload } from "./theme.ts";
 
 /** The cases of the test peer that a search skips. They run only in a scenario that asks for all cases. */
-const LEFT_OUT: readonly PeerAction["case"][] = ["download-empty", "copy-before-download"];
+const LEFT_OUT: readonly PeerAction["case"][] = ["download-empty"];
+/** Builds from before the eras never take the true block after this case, which would spoil the rest of the trial. */
+const NEEDS_ERAS: PeerAction["case"] = "copy-before-download";
 /** The last node makes the valid blocks that the test peer uses, so it gets this many times the stake of all others. */
 const SOURCE_STAKE = 9;
 /** The number of blocks that the test peer needs before and after its test cases, with a margin for bad luck. */
@@ -34,7 +36,8 @@ const DOWNLOAD_BATCH = 8;
 function withCases(document: WrittenDocument, draw: ThemeDraw): WrittenDocument {
   const { nodeKind, random, resolved } = draw;
   const rules = must(nodeKind.chain?.peer?.(resolved.plan), "the rules of the test peer");
-  const all = actionsOf({}, rules).filter((action) => !LEFT_OUT.includes(action.case));
+  const leftOut = nodeKind.chainSettings?.includes("eras") ? LEFT_OUT : [...LEFT_OUT, NEEDS_ERAS];
+  const all = actionsOf({}, rules).filter((action) => !leftOut.includes(action.case));
   const forgeries = all.filter((action) => action.case in rules.forges);
   const others = random.shuffle(all.filter((action) => !forgeries.includes(action) && !SERVING.includes(action.case)));
   const blocks = OWN_BLOCKS + BLOCKS_PER_CASE * others.length;
