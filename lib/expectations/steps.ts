@@ -22,6 +22,7 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
   comes: "with-workload",
   needsChain: false,
   dependsOnPace: true,
+  traits: ["stopsAtViolation"],
 
   judge({ events }) {
     const all = foldSteps(events);

@@ -90,6 +90,8 @@ export type Trait =
   | "hasSeveralStates"
   /** The check judges single cases, so the rest of the run can't undo a violation, unless that is only a delay. */
   | "judgesEachCase"
+  /** A violation ends what the check examines. It takes no known bugs, because they would hide the rest. */
+  | "stopsAtViolation"
   | "forbidsExits"
   | "readsPanics"
   | "limitsMetrics"

@@ -1,6 +1,5 @@
-import { BUILT_IN_EXPECTATIONS, type ExpectationName } from "../../expectations/built-in.ts";
+import { BUILT_IN_EXPECTATIONS, type ExpectationName, hasTrait } from "../../expectations/built-in.ts";
 import type { FieldCondition } from "../../model/node/known-fault.ts";
-import { STEPS } from "../../model/steps.ts";
 import { available } from "../../plan/nearest.ts";
 import { isNot, isPlainObject, type Read, readName, refusal } from "../../plan/read.ts";
 import { asText, shown } from "../../plan/shown.ts";
@@ -56,11 +55,12 @@ function readLine(call: string, value: unknown): Read<string> {
 }
 
 function readExpectation(call: string, value: unknown): Read<string> {
-  if (value === STEPS) {
+  const stops = (kind: string) => hasTrait("stopsAtViolation")({ kind });
+  if (typeof value === "string" && stops(value)) {
     const why = `${call}: a failed step ends the steps, so a known bug would hide those that didn't run`;
     return refusal(why, "Mark the test with .fail() instead.", "NR-PLAN-EXPECTATION");
   }
-  const names = [...BUILT_IN_EXPECTATIONS.values()].flatMap(({ kind, rules }) => (rules && kind !== STEPS ? kind : []));
+  const names = [...BUILT_IN_EXPECTATIONS.values()].flatMap(({ kind, rules }) => (rules && !stops(kind) ? kind : []));
   if (typeof value === "string" && names.includes(value)) return { value };
   return isNot(call, value, "an expectation with known bugs", available(asText(value), names), "NR-PLAN-EXPECTATION");
 }

@@ -83,8 +83,8 @@ export async function limitsOfBuild(nodeKind: NodeKind, plan: Plan, old: Plan | 
       : ((await program.prepare({ plan: one, runId: "" })).lacks ?? []);
   // The old build may still have to be downloaded or built. Its first run reports any problem with that.
   const ofOld = old ? await lacksOf(old).catch(() => UNSEEN.lacks) : [];
-  const ofKind = nodeKind.chain && nodeKind.chainSettings?.includes("eras") ? [] : UNSEEN.lacks;
-  const lacks = [...(await lacksOf(plan)), ...ofOld, ...ofKind];
+  const mayHaveEras = nodeKind.chain && nodeKind.chainSettings?.includes("eras") && !plan.nodeFiles;
+  const lacks = [...(await lacksOf(plan)), ...ofOld, ...(mayHaveEras ? [] : UNSEEN.lacks)];
   return { refusedSettings: await settingsRefusedBy(nodeKind, plan), lacks };
 }
 

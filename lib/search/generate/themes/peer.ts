@@ -36,7 +36,7 @@ const DOWNLOAD_BATCH = 8;
 function withCases(document: WrittenDocument, draw: ThemeDraw): WrittenDocument {
   const { nodeKind, random, resolved } = draw;
   const rules = must(nodeKind.chain?.peer?.(resolved.plan), "the rules of the test peer");
-  const leftOut = nodeKind.chainSettings?.includes("eras") ? LEFT_OUT : [...LEFT_OUT, NEEDS_ERAS];
+  const leftOut = nodeKind.chain && nodeKind.chainSettings?.includes("eras") ? LEFT_OUT : [...LEFT_OUT, NEEDS_ERAS];
   const all = actionsOf({}, rules).filter((action) => !leftOut.includes(action.case));
   const forgeries = all.filter((action) => action.case in rules.forges);
   const others = random.shuffle(all.filter((action) => !forgeries.includes(action) && !SERVING.includes(action.case)));

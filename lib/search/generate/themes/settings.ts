@@ -107,8 +107,8 @@ const QUICK_START_TRANSACTIONS = 2_048;
 
 /** Makes the nodes of a short run start faster. No such run fills a block with transactions. */
 export function withQuickStart(document: WrittenDocument, { build }: Pick<Space, "build">): WrittenDocument {
-  const { chain, nodeFiles, snapshot } = document;
-  if (!build || build.lacks.includes("eras") || nodeFiles || snapshot || chain?.publicNetwork) return document;
+  const { chain, snapshot } = document;
+  if (!build || build.lacks.includes("eras") || snapshot || chain?.publicNetwork) return document;
   return withChain(document, { settings: { blockTransactions: QUICK_START_TRANSACTIONS, ...chain?.settings } });
 }
 

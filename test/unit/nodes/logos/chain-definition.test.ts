@@ -282,7 +282,8 @@ test("the operations workload's wallets have enough funds for a declaration unde
 });
 
 test("the setting blockTransactions limits the blocks of the first era, and later eras keep it", () => {
-  const chain = { settings: { blockTransactions: 2_048 }, eras: [{ epoch: 1 }] };
+  const epoch = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
+  const chain = { epoch, settings: { blockTransactions: 2_048 }, eras: [{ epoch: 1 }] };
   const { eras } = filesFor(chain, "validator-0", "0.4.4").deployment;
   assert.deepEqual([eras[0].cryptarchia.max_transactions, eras[1].cryptarchia.max_transactions], [2_048, 2_048]);
 });

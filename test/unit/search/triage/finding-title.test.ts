@@ -60,7 +60,8 @@ test("every kind of violation has a short title without numbers", () => {
   const ofChecks = [
     ...["silence", "standstill", "step-failed", "unexpected-exit", "not-ready", "equivocation", "false-statement"],
     ...["invalid-transfer", "balance-mismatch", "mempool-not-empty", "log-rule-broken", "usage-too-high"],
-    ...["threshold-broken", "node-behind", "endpoint-too-slow", "limit-too-low"],
+    ...["threshold-broken", "node-behind", "endpoint-too-slow", "limit-too-low", "series-beyond-limit"],
+    ...["start-failed", "chain-discarded", "final-block-lost", "blocks-missed", "blocks-late"],
   ];
   const unfit = kinds
     .filter((kind) => !ofChecks.includes(kind))
