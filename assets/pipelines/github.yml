@@ -52,7 +52,7 @@ jobs:
         run: |
           #include name-node.sh
           # Known races aren't confirmed for a new commit. The job compare finds out whether it has made one worse.
-          nomos-run run @TESTS@@CONFIG@ --tolerate-bug all --shard "$SHARD/$SHARDS" --out "nomos-results/shard-$SHARD" --reporter github
+          nomos-run run @TESTS@@CONFIG@ --shard "$SHARD/$SHARDS" --tolerate-bug all --out "nomos-results/shard-$SHARD" --reporter github
       - name: Keep the run folders
         if: always()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0

@@ -42,7 +42,7 @@ nomos-run:scenarios:
       #include name-node.sh
       shard="${CI_NODE_INDEX:-1}"
       # Known races aren't confirmed for a new commit. The job compare finds out whether it has made one worse.
-      nomos-run run @TESTS@@CONFIG@ --tolerate-bug all --shard "$shard/${CI_NODE_TOTAL:-1}" --out "nomos-results/shard-$shard"
+      nomos-run run @TESTS@@CONFIG@ --shard "$shard/${CI_NODE_TOTAL:-1}" --tolerate-bug all --out "nomos-results/shard-$shard"
   artifacts:
     when: always
     expire_in: 14 days

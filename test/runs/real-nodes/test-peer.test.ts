@@ -19,8 +19,8 @@ const WITHOUT_VERSION = "offers tested; unknown-version doesn't apply to this bu
 for (const [version, summary] of variants({
   usual: [
     ["0.3.6", `51 of 51 ${WITHOUT_VERSION}`],
-    // Release 0.4 checks the proof first, so a wrong root can be offered only by gossip, and a false uncle not at all.
-    ["0.4.4", `46 of 46 ${WITHOUT_VERSION}`],
+    // Release 0.4 checks the proof first, which hides a wrong root and a false uncle. It drops slot 0 without a word.
+    ["0.4.4", `44 of 44 ${WITHOUT_VERSION}`],
   ],
   thorough: [["0.0.0", "53 of 53 offers tested"]],
 })) {
