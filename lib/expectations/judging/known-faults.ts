@@ -12,7 +12,7 @@ export function knownFaultsFor({ plan, knownFaults = [] }: Recorded, expectation
 }
 
 /**
- * What is known about a bug in a build, the strictest first:
+ * The standings of a bug in a build, the strictest first:
  *
  * - `retired`: the user says that it is fixed.
  * - `fixed`: the build counts as a release that has the fix.

@@ -44,7 +44,7 @@ export interface KnownFault extends v.InferOutput<typeof KnownFaultSchema> {
   readonly onlyInReleases?: true;
 }
 
-/** What the probe of each known bug has found in one build. A bug that has no probe is missing. */
+/** The result of each known bug's probe for one build. A bug that has no probe is missing. */
 export const ProbesSchema = v.record(v.string(), v.picklist(["present", "absent", "undecided"]));
 export type Probes = v.InferOutput<typeof ProbesSchema>;
 
