@@ -15,6 +15,11 @@ export function programOf(
   return programs?.find(({ name }) => name === wanted);
 }
 
+/** Returns true if a patch may give a node other settings than the plan's. A fault can give it any of the programs. */
+export function isPatched({ programs = [] }: Pick<Plan, "programs">, node: PlannedNode): boolean {
+  return [node, ...programs].some(({ configPatch }) => configPatch !== undefined);
+}
+
 /** The name of each node's program, by node. It is empty if the plan names no programs. */
 export type NodePrograms = ReadonlyMap<string, string>;
 

@@ -5,6 +5,7 @@ import { slotStart } from "../../model/evidence/folds/window.ts";
 import { joined } from "../../model/evidence/span.ts";
 import { atTime, seconds } from "../../model/evidence/text.ts";
 import { bootstrapMs } from "../../model/node/chain-definition.ts";
+import { isPatched } from "../../model/programs.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { breach, type Facts } from "./facts.ts";
@@ -15,16 +16,16 @@ const RECORDED_WITHIN_MS = 2_000;
 /** A node that starts with an empty disk, or reports that it bootstraps, must bootstrap for the plan's whole period. */
 export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Violation> {
   const periodMs = bootstrapMs(plan);
-  // Skip this rule if steps or named programs may give a node another bootstrap period than the plan's.
-  if (periodMs === 0 || hasSteps(plan) || plan.programs) return;
+  // Skip this rule if steps may give a node another bootstrap period than the plan's.
+  if (periodMs === 0 || hasSteps(plan)) return;
   for (const { node, start, online } of lives) {
     const starts = all("node.started").filter((one) => one.node === node);
     const [before, started] = [start - 1, start].map((number) => starts.find((one) => one.start === number));
     const planned = plan.topology.nodes.find(({ name }) => name === node);
-    if (!online || !started || planned?.configPatch) continue;
+    if (!online || !started || !planned || isPatched(plan, planned)) continue;
     const isEmpty = before
       ? all("node.wiped").some((one) => one.node === node && before.seq < one.seq && one.seq < started.seq)
-      : planned?.joinsLate && !plan.snapshot;
+      : planned.joinsLate && !plan.snapshot;
     const bootstraps = isEmpty || all("node.bootstrapping").some((one) => one.node === node && one.start === start);
     const tookMs = online.t - started.t;
     if (bootstraps) tally();
@@ -37,12 +38,12 @@ export function* bootstrapsLast({ all, lives, plan, tally }: Facts): Iterable<Vi
 /** A node with an initial download doesn't go online while none of its peers can answer. */
 export function* downloadsComeFirst(facts: Facts): Iterable<Violation> {
   const { all, blocks, events, lives, plan, slots, tally, timeline } = facts;
-  // Skip this rule if steps or named programs may give a node other peers than the plan's.
-  if (!plan.chain?.settings?.initialDownload || hasSteps(plan) || plan.programs) return;
+  // Skip this rule if steps may give a node other peers than the plan's.
+  if (!plan.chain?.settings?.initialDownload || hasSteps(plan)) return;
   const links = timeline.of("links");
   for (const { node, start, seq, t } of all("node.started")) {
     const planned = plan.topology.nodes.find(({ name }) => name === node);
-    if (!planned || planned.configPatch) continue;
+    if (!planned || isPatched(plan, planned)) continue;
     const cuts = links.filter(({ conditions }) => isCutOff(planned, conditions));
     if (!cuts.some(({ fromSeq, toSeq }) => fromSeq < seq && seq < toSeq)) continue;
     tally();

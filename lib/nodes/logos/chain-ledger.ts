@@ -7,6 +7,7 @@ import { type HeaderId, ZERO_ID } from "../../model/chain/types.ts";
 import type { Account, ChainLedger, Funding, LedgerReader, NewNote } from "../../model/node/chain-ledger.ts";
 import type { CallOptions, NodeClient } from "../../model/node/node-client.ts";
 import type { Plan } from "../../model/plan.ts";
+import { isPatched } from "../../model/programs.ts";
 import { Caller } from "../client/caller.ts";
 import { get } from "../real/client.ts";
 import { decodeBlock, WHOLE_BLOCK } from "./api/decode.ts";
@@ -32,7 +33,10 @@ const PRICED_BLOCKS = 64;
 
 interface Network {
   readonly plan: Plan;
+  /** The dialect of the first program, whose files define the chain. */
   readonly dialect: NodeDialect;
+  /** The dialects of all programs. */
+  readonly dialects: readonly NodeDialect[];
   readonly chain: ChainFiles;
   readonly onFunded: (listener: (funding: Funding) => void) => void;
 }
@@ -41,16 +45,16 @@ interface Network {
 const RESERVED_BLOCKS = 10;
 
 /** Describes a chain of `logos-blockchain-node` to the model of the ledger. */
-export function logosLedger({ plan, dialect, chain, onFunded }: Network): ChainLedger {
+export function logosLedger({ plan, dialect, dialects, chain, onFunded }: Network): ChainLedger {
   const genesis = dialect.notes.genesisOf(parseYaml(chain.deployment, "the deployment file"));
   const minted = genesis.flatMap((operation) => (operation.type === "mint" ? operation.outputs : []));
   const accounts = accountsOf(plan, dialect.notes.keyRule);
   const prices: Prices = new BoundedMap(PRICED_BLOCKS);
   const isKnownBuild = chain.genesisId !== null;
   const hasUsualGas = isKnownBuild && !patchesGas(plan);
-  // Release 0.2.0 reserves no notes. A patch or another program may change how long a reservation lasts.
-  const isUsual = !plan.programs && !plan.topology.nodes.some(({ configPatch }) => configPatch);
-  const reservesNotes = isUsual && isAbleTo(dialect, "fees") && !dialect.notes.keep;
+  // Release 0.2.0 reserves no notes. A patch may change how long a reservation lasts.
+  const isUsual = !plan.topology.nodes.some((node) => isPatched(plan, node));
+  const reservesNotes = isUsual && dialects.every((one) => isAbleTo(one, "fees")) && !dialect.notes.keep;
   const aliases = new Map<string, string>();
   noteAliases(genesis, aliases);
   return {

@@ -5,6 +5,7 @@ import type { EventData } from "../../../lib/model/events/events.ts";
 import { foldChain } from "../../../lib/model/evidence/folds/chain.ts";
 import { Excuses } from "../../../lib/model/evidence/judgement/excuses.ts";
 import type { Estimate } from "../../../lib/model/node/chain-rules.ts";
+import type { Plan } from "../../../lib/model/plan.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
 import { nomosChain } from "../../../lib/nodes/nomos/chain.ts";
@@ -77,14 +78,15 @@ test("a node may lose only the blocks that arrived after its power-cut fault beg
 });
 
 test("a wiped node must bootstrap for the planned period, but a node that kept its disk needn't", () => {
-  const back = (afterMs: number, wipes: boolean) => {
+  const back = (afterMs: number, wipes: boolean, programs?: Plan["programs"]) => {
     const chain = { settings: { bootstrapPeriodMs: 30_000 } };
-    const run = new Recording(planOf({ validators: 2, executors: 0 }, { consensus, chain })).boot();
+    const run = new Recording(planOf({ validators: 2, executors: 0 }, { consensus, chain, programs })).boot();
     grown(run.at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 }), [1, 2]);
     restarted(run, 5_000, () => (wipes ? run.at(5_000, "node.wiped", { node }) : run));
     return kinds(run.at(5_100 + afterMs, "node.online", { node, start: 2 })).includes("online-too-early");
   };
   assert.deepEqual([back(3_000, true), back(31_000, true), back(3_000, false)], [true, false, false]);
+  assert.equal(back(3_000, true, [{ name: "old" }, { name: "new" }]), true, "a comparison judges it too");
 });
 
 test("a node that stores blocks in the background may lose those of its last seconds of running", () => {

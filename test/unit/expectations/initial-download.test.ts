@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { chainRules } from "../../../lib/expectations/chain-rules.ts";
+import type { Plan } from "../../../lib/model/plan.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
 const node = "validator-0";
@@ -12,9 +13,12 @@ function isTooEarly({
   initialDownload = true,
   libHeight = 0,
   leads = false,
+  programs = undefined as Plan["programs"],
 }) {
   const conditions = cut.map((to) => ({ from: node, to, delayMs: 0, jitterMs: 0, loss: 1 }));
-  const run = new Recording(planOf({ validators: 3, executors: 0 }, { chain: { settings: { initialDownload } } }))
+  const run = new Recording(
+    planOf({ validators: 3, executors: 0 }, { chain: { settings: { initialDownload } }, programs }),
+  )
     .boot()
     .at(100, "chain.protocol", { isPlanned: true, storesWithinMs: 0 })
     .block(1)
@@ -34,6 +38,12 @@ function isTooEarly({
 test("a node with an initial download fails if it goes online while none of its peers can answer", () => {
   const cases = [{}, { onlineAt: 41_000 }, { cut: ["validator-1"] }, { initialDownload: false }];
   assert.deepEqual(cases.map(isTooEarly), [true, false, false, false]);
+});
+
+test("the initial download is judged in a comparison too, unless a program's patch may change the peers", () => {
+  const patched = { name: "new", configPatch: { network: {} } };
+  const cases = [{ programs: [{ name: "old" }, { name: "new" }] }, { programs: [{ name: "old" }, patched] }];
+  assert.deepEqual(cases.map(isTooEarly), [true, false]);
 });
 
 test("a node with final blocks may report itself as online during its initial download, but may not propose a block", () => {

@@ -72,8 +72,9 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const watch = watchForms(context);
   const declarationIds = new Map<string, string>();
   const timed = startMs === undefined ? binding : { ...binding, chainStartMs: startMs };
+  const dialects = builds.map(({ dialect }) => dialect);
   const chainLedgerOf = () =>
-    (chainLedger ??= logosLedger({ plan, dialect: first.build.dialect, chain: first.chain, onFunded }));
+    (chainLedger ??= logosLedger({ plan, dialect: first.build.dialect, dialects, chain: first.chain, onFunded }));
   const { notes } = first.build.dialect;
   const keeper = notes.keep?.({
     plan,
