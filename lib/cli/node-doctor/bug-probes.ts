@@ -122,8 +122,11 @@ const PROBES: Readonly<Record<ProbedBug, Probe>> = {
     { route: "POST /wallet/fund", field: "max_tx_fee", oddity: "1" },
     { route: "POST /wallet/fund", field: "funding_public_keys.0", oddity: "unknown" },
     { route: "GET /wallet/{pk}/balance", field: "tip", oddity: "unknown" },
+    { route: "GET /leader/claim/vouchers", field: "tip", oddity: "unknown" },
     { route: "GET /cryptarchia/headers", field: "from", oddity: "unknown" },
     { route: "POST /mempool/add/tx", field: "mantle_tx.fork_digest", oddity: "unknown" },
+    { route: "POST /blend/transactions/disperse", field: "mantle_tx.fork_digest", oddity: "unknown" },
+    { route: "GET /cryptarchia/blocks", field: "slot_from", oddity: "4294967295" },
   ),
   "no-rewards-is-500": sending({ route: "GET /blend/rewards" }),
   "malformed-claim-accepted": sending(

@@ -45,7 +45,8 @@ export class AuditRecord {
     const known = this.#listed.map((fault) => recognises(fault, finding));
     const key = `${kind} ${nameViolation(finding)?.way} ${fields["after"]} ${known.join()}`;
     const nodes = this.#accused.get(key) ?? new Set();
-    if (nodes.has(node) || nodes.size >= NODES_PER_KIND) return;
+    // Nor may excused nodes hide a node whose build has fixed that bug.
+    if (nodes.has(node) || (nodes.size >= NODES_PER_KIND && !known.includes(true))) return;
     this.#accused.set(key, nodes.add(node));
     this.#events.emit("ledger.violated", { kind, text, ...(node !== undefined && { node }), fields: { ...fields } });
   }

@@ -26,7 +26,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   {
     name: "broken stream",
     pattern: new RegExp(
-      `^(?:Sending response failed|Failed to send blocks to peer|failed to send a (?:tip|block download) request|failed to fetch tip|Error while starting download|Error while fetching blocks|Error while processing (?:incoming|tip|block download) request)\\b.*${BROKEN}`,
+      `^(?:Sending response failed|Failed to send blocks to peer|failed to send a (?:tip|block download) request|failed to fetch tip|Failed to open stream to|Error while starting download|Error while fetching blocks|Error while processing (?:incoming|tip|block download) request)\\b.*${BROKEN}`,
     ),
   },
   { name: "broken stream", pattern: /^Failed to receive message(?: from inbound stream|\. Error) .*ConnectionLost/ },
