@@ -34,6 +34,9 @@ export const LEDGER_RULES = {
   "value-created": rule.money("the chain has a transaction that creates value", WRONG_SUM),
   "value-destroyed": rule.plain("the chain has a transaction that destroys value", WRONG_SUM),
   "note-created-twice": rule.money("the chain creates the same note twice", WRONG_SUM),
+  "wrong-note-changes": rule.money("a block changes other notes than its transactions and rewards do", {
+    explanation: "The commitments or nullifiers that a node adds for a block are not those of the block's content.",
+  }),
   "fee-too-low": rule.money("the chain has a transaction that pays too low a fee", {
     explanation: "A transaction in the chain pays less than the minimum fee.",
   }),

@@ -186,7 +186,7 @@ function* steadyMoves(facts: Facts, life: Life): Iterable<readonly [View, View]>
 /** Tells whether the first block that a node has lost names an uncle. */
 function uncleAbove(facts: Facts, tip: string, height: number): { readonly lostAtUncle?: true } {
   const lost = ancestorAt(facts, tip, height + 1);
-  const hasUncle = facts.all("block.used").some(({ block, uncleSlots }) => block === lost && uncleSlots.length > 0);
+  const hasUncle = facts.all("block.used").some(({ block, uncleSlots }) => block === lost && !!uncleSlots?.length);
   return hasUncle ? { lostAtUncle: true } : {};
 }
 

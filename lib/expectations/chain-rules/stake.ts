@@ -74,7 +74,7 @@ export function* estimatesFollowBlocks(facts: Facts): Iterable<Violation> {
  */
 function filledSlots(
   { blocks }: Facts,
-  uncles: ReadonlyMap<string, readonly number[]>,
+  uncles: ReadonlyMap<string, readonly number[] | null>,
   last: SeenEvent,
   firstSlot: number,
   { countedSlots }: Epochs,

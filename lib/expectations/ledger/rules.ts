@@ -4,6 +4,7 @@
  * applied it too.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { type HeaderId, type NoteId, type NotePublicKey, type TxHash, ZERO_ID } from "../../model/chain/types.ts";
 import type {
   DecodedBlock,
@@ -48,6 +49,7 @@ export function replayBlock(parent: ModelState, block: DecodedBlock): Replayed {
   const draft = new Draft(parent, block);
   for (const effect of block.effects) draft.apply(effect);
   for (const tx of block.txs) draft.include(tx);
+  if (block.changes) draft.compareChanges(block.changes);
   return draft.finish();
 }
 
@@ -76,6 +78,7 @@ class Draft {
   #incoming = 0n;
   #outgoing = 0n;
   readonly #ownNotes = new Set<NoteId>();
+  readonly #created: NoteId[] = [];
 
   constructor(parent: ModelState, block: DecodedBlock) {
     this.#parent = parent;
@@ -113,7 +116,7 @@ class Draft {
     switch (operation.type) {
       case "transfer":
         if (operation.root) this.#checkRoot(operation.root, operation.inputs);
-        for (const id of operation.inputs) this.#incoming += this.#spend(id, operation.signer);
+        for (const id of operation.inputs) this.#incoming += this.#spend(id, operation);
         for (const note of operation.outputs) this.#outgoing += this.#create(note);
         return;
       case "deposit":
@@ -156,8 +159,8 @@ class Draft {
   #checkRoot({ height, window }: SpentRoot, inputs: readonly NoteId[]): void {
     if (height === null)
       return this.#breach("notes", "unknown-root", "spends from a root that no earlier block of its chain has");
-    if (this.#place.height > height + 1 + window) {
-      const does = `spends from the root of height ${height}, which was replaced more than ${window} blocks ago`;
+    if (this.#place.height > height + window) {
+      const does = `spends from the root of height ${height}, which was replaced at least ${window} blocks ago`;
       this.#breach("notes", "root-too-old", does);
     }
     const young = inputs.find((id) => !this.#ownNotes.has(id) && (this.#notes.get(id)?.madeIn.height ?? 0) > height);
@@ -169,14 +172,28 @@ class Draft {
       );
   }
 
+  compareChanges({ spent, created }: NonNullable<DecodedBlock["changes"]>): void {
+    this.#tx = null;
+    const isSame = spent === this.#spent.size && isDeepStrictEqual(created.toSorted(), this.#created.toSorted());
+    // A broken rule already explains a difference.
+    if (isSame || this.#breaches.length > 0) return;
+    const due = `its content spends ${this.#spent.size} notes and creates ${this.#created.length}`;
+    const which = created.length === this.#created.length && spent === this.#spent.size ? " other" : "";
+    const does = `adds ${spent} nullifiers and ${created.length}${which} commitments, but ${due}`;
+    this.#breach("notes", "wrong-note-changes", does);
+  }
+
   /** Returns the note's value. */
-  #spend(id: NoteId, signer?: NotePublicKey): bigint {
+  #spend(id: NoteId, { signer, root }: Pick<Of<"transfer">, "signer" | "root"> = {}): bigint {
     const note = this.#notes.get(id);
     if (!note) {
       const before = this.#spent.get(id) ?? this.#parent.spent.get(id);
       const never = this.#parent.spent.hasForgotten ? "doesn't exist" : "never existed";
-      if (before) this.#breach("notes", "spent-twice", `spends note ${id}, which ${before.by.tx} had already spent`);
+      // An unknown operation can make an open note again, but nothing frees the nullifier of a private note.
+      const part = root ? null : "notes";
+      if (before) this.#breach(part, "spent-twice", `spends note ${id}, which ${before.by.tx} had already spent`);
       else this.#breach("notes", "spent-unknown-note", `spends note ${id}, which ${never}`);
+      if (root && this.#tx && !before) this.#spent.set(id, { by: this.#tx, madeIn: this.#place });
       return 0n;
     }
     const lock = this.#locked.get(id);
@@ -196,6 +213,7 @@ class Draft {
     const note = { id, owner, value, madeIn: this.#place };
     this.#notes.set(id, note);
     this.#ownNotes.add(id);
+    this.#created.push(id);
     const gains = this.#gains.get(owner);
     if (gains) gains.push(note);
     else this.#gains.set(owner, [note]);
@@ -249,14 +267,15 @@ class Draft {
     if (!before) {
       return this.#breach("declarations", "unknown-declaration", `names declaration ${id}, which nobody made`);
     }
-    if (before.nonce !== null && nonce <= before.nonce) {
+    if (before.nonce !== null && nonce !== undefined && nonce <= before.nonce) {
       const does = `has nonce ${nonce}, but declaration ${id} has already reached ${before.nonce}`;
       this.#breach("declarations", "nonce-reused", does);
     }
     const isWithdrawn = before.isWithdrawn || type === "withdraw";
     // The note is unlocked only some epochs later. The model doesn't track epochs, so it unlocks the note at once.
     if (isWithdrawn && before.note) this.#locked = this.#locked.delete(before.note);
-    this.#declarations = this.#declarations.set(id, { ...before, nonce, isWithdrawn, changedIn: this.#place });
+    const renewed = { ...before, nonce: nonce ?? before.nonce, isWithdrawn, changedIn: this.#place };
+    this.#declarations = this.#declarations.set(id, renewed);
   }
 
   /** Records a violation, unless it relies on a `part` of the ledger that an unknown operation may have changed. */

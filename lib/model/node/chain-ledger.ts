@@ -69,7 +69,8 @@ export type Operation =
       /** Other ids that a build may give this declaration. */
       readonly aliases?: readonly string[];
     }
-  | { readonly type: "activity" | "withdraw"; readonly declaration: string; readonly nonce: number }
+  /** The withdrawal of a provider with private notes has no nonce. */
+  | { readonly type: "activity" | "withdraw"; readonly declaration: string; readonly nonce?: number | undefined }
   /** An operation that the node kind can't decode, such as `opcode 19`, and the ledger parts that it might change. */
   | { readonly type: "unknown"; readonly name: string; readonly touches: readonly LedgerPart[] };
 
@@ -89,6 +90,8 @@ export interface DecodedBlock {
   /** What the block does before its transactions, such as paying rewards. */
   readonly effects: readonly Operation[];
   readonly txs: readonly DecodedTx[];
+  /** How many notes the node says that the block has spent, and which it has created. Absent if it doesn't say. */
+  readonly changes?: { readonly spent: number; readonly created: readonly NoteId[] };
   /** The prices that its transactions paid. Absent if the chain has none, or if the node no longer tells them. */
   readonly prices?: { readonly execution: number; readonly storage: number };
   /** Set if the block is so close to its size or gas limits that it may have had no room for a payment. */

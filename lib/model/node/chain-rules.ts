@@ -27,7 +27,8 @@ const usage = {
   /** The execution gas and the bytes of the block's transactions; each is null if it is unknown for an operation. */
   gas: v.nullable(int),
   bytes: v.nullable(int),
-  uncleSlots: v.array(int),
+  /** Null if the node reports its uncles in an unknown form. */
+  uncleSlots: v.nullable(v.array(int)),
 };
 export type BlockUsage = v.InferOutput<v.ObjectSchema<typeof usage, undefined>>;
 

@@ -18,7 +18,7 @@ import { type KeyRule, nodeKeys, underRule } from "./keys.ts";
 import { channelTip, reasonOf } from "./ledger.ts";
 import { keeperOf, type PricingReader } from "./note-scheme.ts";
 import { patchesGas } from "./protocol.ts";
-import { DECLARATIONS } from "./services.ts";
+import { STANDINGS } from "./services.ts";
 import { noteAliases, withOwnIds } from "./transactions/declaration-ids.ts";
 import { walletKeys } from "./transactions/wallets.ts";
 import { parseYaml } from "./unknown/document.ts";
@@ -159,7 +159,7 @@ export function readerOf(caller: Caller, client: NodeClient, known: Prices | nul
     channelTip: async (id, options) => (await channelTip(caller, id, options)) ?? ZERO_ID,
 
     async declarations(options) {
-      const listed = await caller.find(DECLARATIONS, {}, options);
+      const listed = await caller.find(STANDINGS, {}, options);
       // The model doesn't know how the providers of any later service get into the list.
       const ofBlend = Object.entries(listed ?? {}).filter(([, { service_type }]) => service_type === "BN");
       const standing = ofBlend.map(

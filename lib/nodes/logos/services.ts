@@ -27,6 +27,12 @@ export const DECLARATIONS = get(
   "/mantle/sdp/declarations",
   v.lazy((answer) => (Array.isArray(answer) ? unnamedSchema : namedSchema)),
 );
+const standingSchema = v.record(hex32Schema, v.pick(declarationSchema, ["service_type", "nonce", "withdraw_at"]));
+/** Every run asks for this part of the declarations, so a change of their other fields must not end it. */
+export const STANDINGS = get(
+  "/mantle/sdp/declarations",
+  v.lazy((answer) => (Array.isArray(answer) ? unnamedSchema : standingSchema)),
+);
 /**
  * A node that isn't a core node reports null. The field is required, because otherwise a renamed field would make every
  * provider fail.

@@ -80,6 +80,7 @@ export const LOGOS_GRAVE_ERRORS: readonly RegExp[] = [
   /^Failed to send blocks to peer\b.*\bMessage too large\b/,
   // Only some reasons are grave: a block's parent may be pruned while the block is made, and a disk may be full.
   /^Failed to apply our own proposed block\b.*while applying block: (Ledger\((?!ParentNotFound)|InvalidBlock\()/,
+  /^Failed to apply our own proposed block \S+ \w+\(Cryptarchia\((?:Invalid|DeferredProofVerification)/,
   /^Failed to prune ledger state for block\b/,
   /^Fork tip\b/,
 ];

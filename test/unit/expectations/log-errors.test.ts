@@ -144,6 +144,14 @@ test("a logged broken invariant or invalid own block fails the run, but a node's
     ["Ledger(InvalidProof)", "InvalidBlock(size)", "Ledger(ParentNotFound(6))", "Storage(no space)"].map(own),
     ["failed", "failed", "passed", "passed"],
   );
+  const ofToday = (error: string) =>
+    outcomeOf(`Failed to apply our own proposed block HeaderId(7): ChainNetworkServiceError(Cryptarchia(${error}))`);
+  assert.deepEqual(
+    ["InvalidLeaderProof", 'InvalidUncles("too many")', "DeferredProofVerification(Zk)", "FutureBlock { }"].map(
+      ofToday,
+    ),
+    ["failed", "failed", "failed", "passed"],
+  );
   assert.equal(outcomeOf("Failed to prune ledger state for block 7 which should exist."), "failed");
   assert.equal(outcomeOf("Fork tip Branch {"), "failed");
 });

@@ -157,5 +157,5 @@ export const LOGOS_ROUTES = {
   sign: post("/wallet/sign/zk", v.object({ sig: v.unknown() })),
   pay: post("/wallet/transactions/transfer-funds", v.object({ hash: hex32Schema })),
   fund: post("/wallet/fund", fundedSchema),
-  submit: post("/mempool/add/tx", v.null()),
+  submit: post("/mempool/add/tx", v.unknown()),
 } as const;

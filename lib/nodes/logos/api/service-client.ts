@@ -52,7 +52,11 @@ const eventSchema: v.GenericSchema<unknown, LedgerEvent[]> = v.union([
   ),
   // An event that no transaction has caused stands under the name of its cause, such as `Header`.
   v.pipe(
-    v.record(v.string(), variantSchema),
+    v.union([
+      v.object({ Header: variantSchema }),
+      v.object({ Block: variantSchema }),
+      v.record(v.string(), variantSchema),
+    ]),
     v.transform((causes) => Object.values(causes).flatMap((events) => events.map((event) => ({ ...event, tx: null })))),
   ),
 ]);

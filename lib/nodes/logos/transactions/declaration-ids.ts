@@ -16,7 +16,8 @@ export function withOwnIds(reader: LedgerReader, caller: Caller, aliases: Map<st
     }
   }
   const own = (id: string) => aliases.get(id) ?? id;
-  const renews = (operation: Operation): operation is Extract<Operation, { nonce: number }> => "nonce" in operation;
+  const renews = (one: Operation): one is Extract<Operation, { type: "activity" | "withdraw" }> =>
+    one.type === "activity" || one.type === "withdraw";
   return {
     ...reader,
 

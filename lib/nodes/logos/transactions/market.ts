@@ -22,11 +22,16 @@ function total(parts: readonly (number | null)[]): number | null {
   return parts.every((part) => part !== null) ? sum(parts) : null;
 }
 
+const slotSchema = v.object({ slot: u64Schema });
+/** An uncle is a signed header up to release 0.4, and only a header in later builds. */
+const uncleSchema = v.union([v.object({ header: slotSchema }), slotSchema]);
+
 export const USAGE = get<BlockUsage>(
   "/cryptarchia/blocks/{id}",
   v.pipe(
     v.object({
-      uncle_headers: v.optional(v.array(v.object({ header: v.object({ slot: u64Schema }) })), []),
+      header: v.optional(v.object({ body_root: v.optional(v.unknown()) })),
+      uncle_headers: v.optional(v.array(uncleSchema)),
       transactions: v.array(
         v.object({
           mantle_tx: v.object({ fork_digest: v.optional(v.string()), ops: v.array(opSchema) }),
@@ -34,14 +39,16 @@ export const USAGE = get<BlockUsage>(
         }),
       ),
     }),
-    v.transform(({ uncle_headers, transactions }) => ({
+    v.transform(({ header, uncle_headers, transactions }) => ({
       gas: total(
         transactions.flatMap(({ mantle_tx, ops_proofs }) =>
           mantle_tx.ops.map(({ opcode }, i) => gasOf(opcode, signaturesIn(ops_proofs[i]))),
         ),
       ),
       bytes: total(transactions.flatMap(({ mantle_tx }) => [headBytes(mantle_tx), ...mantle_tx.ops.map(bytesOf)])),
-      uncleSlots: uncle_headers.map(({ header }) => header.slot),
+      // Uncles came together with the root of a block's body.
+      uncleSlots:
+        uncle_headers?.map((one) => ("header" in one ? one.header : one).slot) ?? (header?.body_root ? null : []),
     })),
   ),
 );
@@ -49,7 +56,12 @@ export const USAGE = get<BlockUsage>(
 /** Returns the client methods that read a block's resource usage and the resulting gas prices. */
 export function marketOf(caller: Caller): NonNullable<NodeClient["market"]> {
   return {
-    usage: (id, options) => caller.find(USAGE, { id }, options),
+    async usage(id, options) {
+      const usage = await caller.find(USAGE, { id }, options);
+      if (usage?.uncleSlots === null)
+        caller.transport.onUnknownValue?.(`GET ${USAGE.path}`, "the field uncle_headers is missing");
+      return usage;
+    },
     async prices(tip, options) {
       const found = await caller.find(PRICES, { tip }, options);
       return found?.tip === tip

@@ -75,13 +75,16 @@ async function noteToLock({ steps }: Stage, node: StepNode): Promise<string> {
 
 async function declareByTool(stage: Stage, node: StepNode): Promise<void> {
   const { ctx, expect } = stage.steps;
+  const $ = ctx.$({ quiet: true, nothrow: true, timeout: "2m" });
+  // Releases name this option differently.
+  const help = await $`${TOOL} sdp post-blend-declaration --help`;
+  const [noteOption = "--locked-note-id"] = /--\w+-note-id/.exec(help.stdout) ?? [];
   const options = [
     ["--user-config-path", `${node.folder}/user.yaml`],
     ["--blend-addr", node.blendAddress],
-    stage.cast.fundsBlendKey ? ["--locked-note-id", await noteToLock(stage, node)] : [],
+    stage.cast.fundsBlendKey ? [noteOption, await noteToLock(stage, node)] : [],
     ["--node-address", node.apiUrl],
   ].flat();
-  const $ = ctx.$({ quiet: true, nothrow: true, timeout: "2m" });
   const { exitCode, stdall } = await $`${TOOL} sdp post-blend-declaration ${options}`;
   if (exitCode === 127)
     throw wrongUse(`${TOOL} is not in PATH`, "Build it with cargo build -p logos-blockchain-tools.");

@@ -253,6 +253,11 @@ export class ActionRun {
     // Later waits of this operation need only inclusion. If they also waited for a restart of the node, that restart
     // might never come.
     this.#age = "included";
+    await this.reach(age);
+  }
+
+  /** Waits until the wallet's transactions are in this state. */
+  async reach(age: Exclude<Age, "pending">): Promise<void> {
     await this.included();
     if (age === "included") return;
     const { feed } = this.ctx;

@@ -43,7 +43,7 @@ const TABLE = {
   "wrong-owner": { needs: null, words: "is signed by another key than that of its input" },
   overspend: { needs: null, words: "pays more than it spends" },
   "input-twice": { ...OPEN, needs: null, words: "has the same input twice" },
-  "spent-input": { ...OPEN, setUp: "send a payment", needs: null, words: "spends a note which is already spent" },
+  "spent-input": { setUp: "send a payment", needs: null, words: "spends a note which is already spent" },
   "unknown-input": { needs: null, words: "spends a note which doesn't exist" },
   "no-inputs": { ...OPEN, needs: null, mustRefuse, words: "has no inputs" },
   "zero-output": { ...OPEN, needs: null, mustRefuse, words: "has an output of 0 tokens" },

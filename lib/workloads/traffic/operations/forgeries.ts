@@ -5,7 +5,7 @@ import { must } from "../../../core/errors.ts";
 import { type Signer, signerOf } from "../../../model/chain/keys.ts";
 import type { NotePublicKey } from "../../../model/chain/types.ts";
 import type { Output, OwnedNote } from "../../../model/node/ledger.ts";
-import type { Act, ChannelSignature } from "../../../model/operations.ts";
+import type { Act, BuiltTx, ChannelSignature } from "../../../model/operations.ts";
 import { Abandoned, type ActionRun, type Order, times } from "./action-run.ts";
 import { type Channel, configure, depositInto, openChannel, shortBytes, signaturesOf, thread } from "./channels.ts";
 import type { ChannelAct, Flaw } from "./flaws.ts";
@@ -14,6 +14,8 @@ import { gift, ownNotes } from "./payments.ts";
 /** The operations of a deliberately invalid transaction. */
 export interface Forgery {
   readonly acts: readonly Act[];
+  /** The transaction, if it had to be built before the preparations. */
+  readonly tx?: BuiltTx;
   /** Prepares the same transaction without the flaw. Null if no valid version exists. */
   readonly twin: (() => Promise<Order>) | null;
   /** The operation on a channel that has the flaw. */
@@ -190,6 +192,18 @@ const lastOf = (signatures: readonly ChannelSignature[]) => must(signatures.at(-
 const otherChannelsNotes = async (action: ActionRun) => depositInto(action, await openChannel(action, false), 1);
 const ownInput = (action: ActionRun) => async () => ({ inputs: await ownNotes(action, 1, 2) });
 
+/**
+ * Spends a private note twice. A wallet proves only the spend of an unspent note, so the second spend is built first.
+ * It is invalid on every branch once the other is final.
+ */
+async function spendAgain(action: ActionRun): Promise<Forgery> {
+  const again = await forgery(action, {}, {});
+  const tx = await action.build(again.acts);
+  await action.send("a payment", { outputs: [gift(action)] });
+  await action.reach("final");
+  return { ...again, tx };
+}
+
 export const FORGES: Readonly<Record<Flaw, Forge>> = {
   "wrong-owner": (action) => forgery(action, {}, {}, { ...action.note, pk: action.random.pick(action.others) }),
   async overspend(action) {
@@ -200,6 +214,7 @@ export const FORGES: Readonly<Record<Flaw, Forge>> = {
   // Spends a note that an earlier payment has spent. The fee comes from that payment's change, so the transaction is
   // invalid on every branch, whether the branch has the payment or not.
   async "spent-input"(action) {
+    if (!action.chain.features.includes("open-notes")) return await spendAgain(action);
     const spent = action.note;
     await action.send("a payment", { outputs: [gift(action)] });
     await action.perhapsIncluded();

@@ -20,7 +20,7 @@ function flawOf(details: Details) {
   return { ...FLAW_KINDS[flaw], flaw, types: details.in ? [details.in] : (FLAW_KINDS[flaw].in ?? []) };
 }
 
-type Built = Omit<Forgery, "acts"> & { readonly tx: BuiltTx };
+type Built = Omit<Forgery, "acts" | "tx"> & { readonly tx: BuiltTx };
 
 async function sendTwins(action: ActionRun, flaw: Flaw, built: readonly Built[]): Promise<void> {
   for (const [twin, wrongs] of Map.groupBy(built, (one) => one.twin)) {
@@ -53,8 +53,8 @@ async function sendWrong(action: ActionRun, details: Details, gossip?: Gossip): 
   const { ctx } = action;
   const { flaw, types, mustRefuse } = flawOf(details);
   const built: Built[] = [];
-  for (const { acts, ...rest } of [await FORGES[flaw](action, types)].flat())
-    built.push({ tx: await action.build(acts), ...rest });
+  for (const { acts, tx, ...rest } of [await FORGES[flaw](action, types)].flat())
+    built.push({ tx: tx ?? (await action.build(acts)), ...rest });
   if (built.length === 0) throw new Abandoned(`this build takes no operation that can have the flaw ${flaw}`);
   await action.included();
   await action.aged();

@@ -68,7 +68,7 @@ test("a payment and one that spends its change can share a block", () => {
 test("a private payment may spend from the oldest root of the window, and the notes of its own transaction", () => {
   const root = { height: 0, window: 2 };
   const twice = [pay("a0", note("a1", "a", 100)), pay("a1")].map((one) => ({ ...one, root }));
-  assert.deepEqual(replayed([], [], [tx("t", twice)]).kinds, []);
+  assert.deepEqual(replayed([], [tx("t", twice)]).kinds, []);
 });
 
 const BREACHES: Readonly<Record<string, DecodedTx[][]>> = {
@@ -82,7 +82,7 @@ const BREACHES: Readonly<Record<string, DecodedTx[][]>> = {
   "spent-locked-note": [[tx("t1", DECLARE)], [tx("t2", { type: "deposit", inputs: ["a0"] })]],
   "spent-foreign-note": [[tx("t", { ...pay("a0"), signer: "b" })]],
   "unknown-root": [[tx("t", { ...pay("a0"), root: { height: null, window: 2 } })]],
-  "root-too-old": [[], [], [], [tx("t", { ...pay("a0"), root: { height: 0, window: 2 } })]],
+  "root-too-old": [[], [], [tx("t", { ...pay("a0"), root: { height: 0, window: 2 } })]],
   "note-too-young": [
     [tx("t1", pay("a0", note("a1", "a", 100)))],
     [tx("t2", { ...pay("a1"), root: { height: 0, window: 2 } })],
@@ -114,6 +114,27 @@ test("after an unknown operation, the ledger model judges only state that the op
   const unknown = tx("t1", { type: "unknown", name: "opcode 99", touches: ["notes"] });
   const { kinds } = replayed([unknown], [tx("t2", pay("new", note("x", "a", 5))), tx("t3", message("m", "wrong"))]);
   assert.deepEqual(kinds, ["channel-forked"]);
+});
+
+test("a nullifier may not come twice, even after an unknown operation, and even if the model doesn't know its note", () => {
+  const unknown = tx("t0", { type: "unknown", name: "opcode 99", touches: ["notes"] });
+  const spend = (id: string, input: string) => tx(id, { ...pay(input), root: { height: 0, window: 9 } });
+  for (const input of ["a0", "new"])
+    assert.deepEqual(replayed([unknown], [spend("t1", input)], [spend("t2", input)]).kinds, ["spent-twice"]);
+});
+
+test("a node's list of a block's changes must be what the block's transactions spend and create", () => {
+  const kindsWith = (spent: number, ...created: string[]) =>
+    replayBlock(GENESIS, {
+      id: "b",
+      parent: "g",
+      effects: [],
+      txs: [tx("t", pay("a0", note("a1", "a", 100)))],
+      changes: { spent, created },
+    }).breaches.map(({ kind }) => kind);
+  assert.deepEqual(kindsWith(1, "a1"), []);
+  for (const kinds of [kindsWith(0, "a1"), kindsWith(1), kindsWith(1, "a1", "extra"), kindsWith(1, "a1", "a1")])
+    assert.deepEqual(kinds, ["wrong-note-changes"]);
 });
 
 test("a note that was spent long ago still can't be spent again", () => {

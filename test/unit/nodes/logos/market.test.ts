@@ -21,6 +21,18 @@ test("a block's gas is known for every operation of the node, even if its size i
   assert.deepEqual(await used(99), [null, null]);
 });
 
+test("a block's uncles are unknown if a build that has uncles names them differently", async () => {
+  const unclesIn = async (block: object) => {
+    const text = JSON.stringify({ ...block, transactions: [] });
+    const transport = { request: async () => ({ status: 200, text }), close: async () => undefined };
+    return (await createLogosClient("validator-0", transport).market?.usage(ZERO_ID, {}))?.uncleSlots;
+  };
+  const header = { body_root: ZERO_ID };
+  assert.deepEqual(await unclesIn({ header: { block_root: ZERO_ID } }), []);
+  assert.deepEqual(await unclesIn({ header, uncle_headers: [{ header: { slot: 3 } }, { slot: 4 }] }), [3, 4]);
+  assert.equal(await unclesIn({ header, uncles: [{ slot: 3 }] }), null);
+});
+
 test("an operation that a channel's keys sign costs its gas once for each signature", async () => {
   assert.deepEqual(await used(16, {}, { ChannelMultiSigProof: { signatures: [{}, {}, {}] } }), [168, null]);
   assert.deepEqual(await used(16), [null, null]);

@@ -63,6 +63,9 @@ test("the model finds a nullifier that is used twice or belongs to no note, and 
   const changed = (changes: object) => [{ opcode: 0, payload: { ...transfer, ...changes } }];
   assert.ok(breachesOf(one, one.ops, changed({ outputs: [] })).includes("spent-twice"));
   assert.ok(breachesOf(one, changed({ inputs: ["07".repeat(32)] })).includes("spent-unknown-note"));
+  const hidden = ["08".repeat(32), "09".repeat(32)];
+  assert.deepEqual(breachesOf(one, changed({ inputs: ["07".repeat(32)], outputs: hidden })), ["spent-unknown-note"]);
+  assert.deepEqual(breachesOf(one, one.ops, changed({ outputs: hidden })), ["spent-twice"]);
   assert.deepEqual(breachesOf(one, changed({ excess_value: transfer.excess_value + 1 })), ["fee-too-low"]);
   assert.deepEqual(breachesOf(one, changed({ excess_value: transfer.excess_value - 1 })), ["value-destroyed"]);
 });

@@ -43,7 +43,7 @@ const openedSchema = v.object({ parent: v.literal(ZERO_ID), keys: v.strictTuple(
 /** This opcode meant the claim of a leader in earlier generations. */
 export const MINED_CLAIM = 48;
 
-const activitySchema = v.object({ declaration_id: hex32Schema, nonce: u64Schema });
+const renewalSchema = v.object({ declaration_id: hex32Schema, nonce: v.optional(u64Schema) });
 const stakeSchema = v.object({ inputs: ids, commitment_merkle_root: hex32Schema, amount: u64Schema });
 
 export function declaredIn(payload: unknown): Operation | undefined {
@@ -105,7 +105,9 @@ export function decodeOp({ opcode, payload }: RawOp, reading: Reading): { operat
       name: "a transfer whose outputs only another wallet can open",
       touches: ["notes"],
     } as const;
-    return { operations: outputs ? [transfer] : [hidden, transfer], excess: payload.excess_value };
+    // Judge the inputs before the notes become unknown, unless a nullifier may be that of a key which the run lacks.
+    const unopened = book.hasForeignNotes ? [hidden, transfer] : [transfer, hidden];
+    return { operations: outputs ? [transfer] : unopened, excess: payload.excess_value };
   }
   const message = opcode === 17 && v.safeParse(messageSchema, payload);
   if (message && message.success) {
@@ -120,8 +122,11 @@ export function decodeOp({ opcode, payload }: RawOp, reading: Reading): { operat
   // A provider's stake leaves its wallet, like a deposit.
   if (declared && v.is(stakeSchema, payload))
     return { operations: [{ type: "deposit", inputs: spent(payload.inputs) }, declared] };
-  if (opcode === 34 && v.is(activitySchema, payload))
-    return { operations: [{ type: "activity", declaration: payload.declaration_id, nonce: payload.nonce }] };
+  // A withdrawal changes the wallets' notes only some epochs later, with an event that the run doesn't read.
+  if ((opcode === 33 || opcode === 34) && v.is(renewalSchema, payload)) {
+    const { declaration_id: declaration, nonce } = payload;
+    return { operations: [{ type: opcode === 33 ? "withdraw" : "activity", declaration, nonce }] };
+  }
   // The note of a mined reward comes from the transaction's event, and the model opens a channel with its first message.
   if (opcode === MINED_CLAIM || opensChannel({ opcode, payload })) return { operations: [] };
   return { operations: [{ type: "unknown", name: `opcode ${opcode}`, touches: LEDGER_PARTS }] };

@@ -38,7 +38,11 @@ const BLOCK = get(
     transactions: transactionsSchema,
   }),
 );
-const updateSchema = v.object({ note_set: v.literal("ledger"), commitments: v.array(hex32Schema) });
+const updateSchema = v.object({
+  note_set: v.literal("ledger"),
+  commitments: v.array(hex32Schema),
+  nullifiers: v.array(v.unknown()),
+});
 const rewardSchema = v.object({ commitment: hex32Schema, value: u64Schema });
 
 const revealSchema = v.object({ note: openingSchema });
@@ -152,9 +156,14 @@ export class History {
         cost: costIn(ops),
       };
     });
-    const added = events.flatMap(({ type, fields }) =>
-      type === "NoteSetUpdated" && v.is(updateSchema, fields) ? fields.commitments : [],
+    const updates = events.flatMap(({ type, fields }) =>
+      type === "NoteSetUpdated" && v.is(updateSchema, fields) ? fields : [],
     );
+    const added = updates.flatMap(({ commitments }) => commitments);
+    // A reward of nothing has a commitment, but the model makes no note of it.
+    const reward = rewardIn(events);
+    const created = added.filter((one) => !(reward?.value === 0 && reward.commitment === one));
+    const changes = { spent: sumBy(updates, ({ nullifiers }) => nullifiers.length), created };
     const frontier = appended(parent.frontier, added);
     const height = parent.height + 1;
     return {
@@ -164,14 +173,14 @@ export class History {
       frontier,
       root: added.length > 0 ? rootOf(frontier) : parent.root,
       wallets: this.#applied(parent.wallets, [...effects, ...txs.flatMap(({ operations }) => operations)], height),
-      block: { id, parent: parent.id, effects, txs },
+      block: { id, parent: parent.id, effects, txs, changes },
     };
   }
 
   /** A leader pays its reward to its own fee key. */
   #rewardOf({ slot, proof_of_leadership: proof }: Raw["header"], events: readonly LedgerEvent[]): Operation[] {
-    const reward = events.find(({ type }) => type === "LeaderRewardPaid")?.fields;
-    if (!v.is(rewardSchema, reward) || reward.value === 0) return [];
+    const reward = rewardIn(events);
+    if (!reward || reward.value === 0) return [];
     const [leader, other] =
       this.#leaders.of({ slot, election: { entropy: proof.entropy_contribution, transfers: [] } }) ?? [];
     const owner =
@@ -206,6 +215,11 @@ async function findGenesis(caller: Caller, options: CallOptions): Promise<Header
     id = (await caller.call(BLOCK, { id }, options)).header.parent_block;
   }
   return id;
+}
+
+function rewardIn(events: readonly LedgerEvent[]) {
+  const reward = events.find(({ type }) => type === "LeaderRewardPaid")?.fields;
+  return v.is(rewardSchema, reward) ? reward : undefined;
 }
 
 /** An event that the run can't read may have made notes or changed their root, so the model stops judging notes. */

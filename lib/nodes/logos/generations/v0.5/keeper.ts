@@ -34,10 +34,7 @@ const RESERVED_BLOCKS = 10;
 const SPREAD = 4;
 const MOST_INPUTS = 4;
 
-const USAGE = get(
-  "/cryptarchia/blocks/{id}",
-  v.object({ uncle_headers: v.optional(v.array(v.object({ slot: u64Schema }))), transactions: transactionsSchema }),
-);
+const CONTENT = get("/cryptarchia/blocks/{id}", v.object({ transactions: transactionsSchema }));
 const LISTED = get(
   "/wallet/{pk}/balance",
   v.object({ tip: hex32Schema, balance: u64Schema, notes: v.record(hex32Schema, u64Schema) }),
@@ -231,7 +228,7 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
         const read = await outline(id, options);
         if (!read?.messages.length) return read;
         // The answer doesn't say by which rule its messages get their ids, so the common reader has assumed an older one.
-        const block = await caller.find(USAGE, { id }, options);
+        const block = await caller.find(CONTENT, { id }, options);
         const written = block && messagesIn(block.transactions.flatMap(({ mantle_tx }) => mantle_tx.ops));
         const messages = written?.map((one) => ({
           channel: one.channel,
@@ -270,17 +267,15 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
         market: {
           ...market,
           async usage(id, options) {
-            const block = await caller.find(USAGE, { id }, options);
-            // A newer build may name its uncles differently. The rules that count them then aren't judged.
-            if (!block?.uncle_headers) return null;
+            const [usage, block] = await Promise.all([
+              market.usage(id, options),
+              caller.find(CONTENT, { id }, options),
+            ]);
+            if (!usage || !block) return null;
             const costs = block.transactions.map(({ mantle_tx }) => costIn(mantle_tx.ops));
             const total = (part: "gas" | "bytes") =>
               costs.includes(null) ? null : sumBy(costs, (cost) => cost?.[part] ?? 0);
-            return {
-              gas: total("gas"),
-              bytes: total("bytes"),
-              uncleSlots: block.uncle_headers.map(({ slot }) => slot),
-            };
+            return { ...usage, gas: total("gas"), bytes: total("bytes") };
           },
         },
       }),
@@ -368,7 +363,9 @@ export function keeperOf(network: KeptNetwork, messageDomain: string): NoteKeepe
       async holdings(key, tip, options) {
         const said = await open.holdings(key, tip, options);
         const at = said && !("failure" in said) && (said.tip ?? tip);
-        return at ? await completed(caller, key, said, at, options) : said;
+        if (!at) return said;
+        // Without its list of notes, a balance can't be completed by those that the node doesn't know.
+        return said.notes ? await completed(caller, key, said, at, options) : null;
       },
     }),
   };

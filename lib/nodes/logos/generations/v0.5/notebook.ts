@@ -43,6 +43,8 @@ export class Notebook {
   readonly claims = new Map<TxHash, Miner>();
   /** The nodes that claim by themselves, by the keys that they pay. */
   readonly autoClaims = new Map<NotePublicKey, Miner>();
+  /** Set once a note belongs to a key that the run lacks, so that the run can't compute its nullifier. */
+  hasForeignNotes = false;
   readonly #secrets = new Map<NotePublicKey, Hex32>();
   readonly #nullifierKeys = new Map<NotePublicKey, bigint>();
   /** The only node that holds a key. Every node holds the keys of the wallets. */
@@ -130,6 +132,7 @@ export class Notebook {
     const kept = { ...note, ...(nullifier && { nullifier }) };
     this.#notes.set(note.id, kept);
     if (nullifier) this.#spenders.set(nullifier, kept);
+    else if (note.owner !== NOBODY) this.hasForeignNotes = true;
     return kept;
   }
 
