@@ -14,6 +14,7 @@ const REAL_ONLY: readonly string[] = [
   "blend-providers-stay-active",
   "block-ranges",
   "exact-fee",
+  "expired-root",
   "fee-market",
   "leader-rewards",
   "pending-over-restart",
