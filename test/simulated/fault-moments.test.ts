@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../lib/core/errors.ts";
 import type { EventOf, EventType, RunEvent } from "../../lib/model/events/events.ts";
-import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo } from "../../lib/nodes/embedded/machine/verifier.ts";
 import { RefusedPlan } from "../../lib/plan/written.ts";
 import type { ChaosBuilder } from "../../lib/scenario/builder/chaos.ts";
 import { scenario } from "../../lib/scenario/builder/scenario.ts";

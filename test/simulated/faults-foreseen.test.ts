@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { formatDuration } from "../../lib/core/duration.ts";
 import { randomStream } from "../../lib/core/random.ts";
 import type { EventOf, EventType } from "../../lib/model/events/events.ts";
-import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo } from "../../lib/nodes/embedded/machine/verifier.ts";
 import { RefusedPlan } from "../../lib/plan/written.ts";
 import type { ChaosBuilder } from "../../lib/scenario/builder/chaos.ts";
 import { scenario } from "../../lib/scenario/builder/scenario.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { Controlled, NodeAct } from "../../lib/deployers/cluster.ts";
 import type { SimulatedCluster } from "../../lib/deployers/simulation/cluster.ts";
-import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo } from "../../lib/nodes/embedded/machine/verifier.ts";
 import type { ChaosBuilder } from "../../lib/scenario/builder/chaos.ts";
 import { type ScenarioBuilder, scenario } from "../../lib/scenario/builder/scenario.ts";
 import { leaders } from "../../lib/workloads/faults/targets.ts";

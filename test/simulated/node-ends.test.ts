@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo } from "../../lib/nodes/embedded/machine/verifier.ts";
 import { scenario } from "../../lib/scenario/builder/scenario.ts";
 import { all } from "../../lib/workloads/faults/targets.ts";
 import { SLOW } from "../support/marks.ts";

@@ -1,6 +1,6 @@
 import type { RunEvent } from "../../lib/model/events/events.ts";
 import type { Json, Plan } from "../../lib/model/plan.ts";
-import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo } from "../../lib/nodes/embedded/machine/verifier.ts";
 import { type ScenarioBuilder, scenario } from "../../lib/scenario/builder/scenario.ts";
 import { minority } from "../../lib/workloads/faults/targets.ts";
 import { simulate } from "../support/simulate.ts";

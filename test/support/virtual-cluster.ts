@@ -8,7 +8,7 @@ import type { Deployer } from "../../lib/model/backend/deployer.ts";
 import type { ChainInfo, Share, SignedTx } from "../../lib/model/chain/types.ts";
 import type { CallOptions, NodeClient, Submission } from "../../lib/model/node/node-client.ts";
 import type { Plan } from "../../lib/model/plan.ts";
-import { createSharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo } from "../../lib/nodes/embedded/machine/verifier.ts";
 
 /** Changes that a test makes to the network without the run's knowledge. */
 export interface Tampering {

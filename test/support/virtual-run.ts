@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { VirtualClock } from "../../lib/deployers/simulation/virtual-clock.ts";
-import { createSharedMemo, type SharedMemo } from "../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo, type SharedMemo } from "../../lib/nodes/embedded/machine/verifier.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { type ConductedRun, conductRun } from "./conduct-run.ts";
 import { type Tampering, virtualDeployer } from "./virtual-cluster.ts";

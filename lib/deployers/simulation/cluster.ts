@@ -4,7 +4,7 @@ import type { DeployContext } from "../../model/backend/deployer.ts";
 import type { HeaderId } from "../../model/chain/types.ts";
 import { conditionsOf, type LinkCondition, refuseNarrowLinks } from "../../model/conditions.ts";
 import type { NodeAccess } from "../../model/node/node-program.ts";
-import { createSharedMemo, type SharedMemo } from "../../nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo, type SharedMemo } from "../../nodes/embedded/machine/verifier.ts";
 import { STORE_FILE } from "../../nodes/embedded/render.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { SimulatedConfig } from "./deploy.ts";

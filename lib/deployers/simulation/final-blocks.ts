@@ -1,7 +1,6 @@
 import type { HeaderId } from "../../model/chain/types.ts";
-import { BlockStream } from "../../nodes/embedded/io/block-stream.ts";
-import { type FinalBlock, finalSince } from "../../nodes/embedded/io/final-blocks.ts";
-import type { Machine } from "../../nodes/embedded/machine/types.ts";
+import { BlockStream, type FinalBlock, finalSince } from "../../nodes/embedded/io/block-stream.ts";
+import type { Machine } from "../../nodes/embedded/machine/machine.ts";
 
 /** The stream of a simulated node's final blocks. They are tracked only once it has a subscriber, which is rare. */
 export class SimulatedFinalBlocks extends BlockStream<FinalBlock> {

@@ -5,7 +5,7 @@ import type { DeployContext, Deployer, Deployment } from "../../model/backend/de
 import { genesisOffsetMs } from "../../model/node/chain-definition.ts";
 import type { Plan } from "../../model/plan.ts";
 import { referenceKind } from "../../nodes/embedded/kind.ts";
-import type { SharedMemo } from "../../nodes/embedded/machine/shared-memo.ts";
+import type { SharedMemo } from "../../nodes/embedded/machine/verifier.ts";
 import { SimulatedCluster } from "./cluster.ts";
 import { configure } from "./deploy.ts";
 import { NodeLogs } from "./node-logs.ts";

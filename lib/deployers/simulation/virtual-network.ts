@@ -2,17 +2,17 @@ import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { SignedTx } from "../../model/chain/types.ts";
 import type { SentUnder } from "../../model/conditions.ts";
-import type { SharedMemo } from "../../nodes/embedded/machine/shared-memo.ts";
+import type { Machine } from "../../nodes/embedded/machine/machine.ts";
 import type {
   Dispersed,
   DisperseRequest,
   Input,
-  Machine,
   Message,
   Output,
   Refusal,
   Step,
 } from "../../nodes/embedded/machine/types.ts";
+import type { SharedMemo } from "../../nodes/embedded/machine/verifier.ts";
 import { createNodeMachine, type NodeMachineConfig } from "../../nodes/embedded/misbehaviour/create.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import { VirtualDisk } from "./virtual-disk.ts";

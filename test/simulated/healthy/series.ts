@@ -1,6 +1,6 @@
 import { scenario } from "../../../lib/index.ts";
 import type { Judgement } from "../../../lib/model/verdict.ts";
-import { createSharedMemo } from "../../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo } from "../../../lib/nodes/embedded/machine/verifier.ts";
 import type { ConductedRun } from "../../support/conduct-run.ts";
 import type { Tampering } from "../../support/virtual-cluster.ts";
 import { runVirtually } from "../../support/virtual-run.ts";

@@ -1,4 +1,6 @@
 import { once } from "node:events";
+import type { HeaderId } from "../../../model/chain/types.ts";
+import type { Machine } from "../machine/machine.ts";
 
 /** Publishes blocks to subscribers. */
 export class BlockStream<Block> {
@@ -14,4 +16,20 @@ export class BlockStream<Block> {
     if (!signal.aborted) await once(signal, "abort");
     this.#listeners.delete(listener);
   }
+}
+
+/** A block that can no longer be reverted. */
+export interface FinalBlock {
+  readonly id: HeaderId;
+  readonly height: number;
+}
+
+/** Returns the blocks after `old` up to `lib`, oldest first. */
+export function finalSince(machine: Machine, old: FinalBlock, lib: HeaderId): FinalBlock[] {
+  const ids: HeaderId[] = [];
+  for (let id: HeaderId | undefined = lib; id !== undefined && id !== old.id; ) {
+    ids.push(id);
+    id = machine.block(id)?.header.parent;
+  }
+  return ids.reverse().map((id, i) => ({ id, height: old.height + 1 + i }));
 }

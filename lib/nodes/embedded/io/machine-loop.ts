@@ -1,10 +1,10 @@
 import type { Clock } from "../../../core/clock.ts";
 import type { AppliedBlock, SignedTx } from "../../../model/chain/types.ts";
+import type { Machine } from "../machine/machine.ts";
 import type {
   Dispersed,
   DisperseRequest,
   Input,
-  Machine,
   Message,
   Output,
   PersistRecord,
@@ -12,7 +12,7 @@ import type {
   Step,
 } from "../machine/types.ts";
 import { Alarm } from "./alarm.ts";
-import { type FinalBlock, finalSince } from "./final-blocks.ts";
+import { type FinalBlock, finalSince } from "./block-stream.ts";
 import type { Log } from "./log.ts";
 import type { Store } from "./store.ts";
 

@@ -3,7 +3,7 @@ import { type EncodedBlob, encodeBlob } from "../../../model/chain/blob.ts";
 import { REFUSALS } from "../../../model/chain/http/refusal.ts";
 import type { BlobId, SignedTx } from "../../../model/chain/types.ts";
 import { signBlobOp } from "../../../model/chain/wallet.ts";
-import type { NodeContext } from "./context.ts";
+import type { NodeContext } from "./outbox.ts";
 import type { Shares } from "./shares.ts";
 import type { DisperseRequest, Refusal } from "./types.ts";
 

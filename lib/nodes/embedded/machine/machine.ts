@@ -1,24 +1,23 @@
 import { balanceOf, totalValue } from "../../../model/chain/ledger.ts";
-import type {
-  BlobId,
-  Block,
-  ChainInfo,
-  ChannelId,
-  HeaderId,
-  MessageId,
-  NoteId,
-  NotePublicKey,
-  Share,
-  SignedTx,
-  TxHash,
-  TxStatus,
+import {
+  type BlobId,
+  type Block,
+  type ChainInfo,
+  type ChannelId,
+  type HeaderId,
+  type MessageId,
+  type NoteId,
+  type NotePublicKey,
+  type Share,
+  type SignedTx,
+  type TxHash,
+  type TxStatus,
+  ZERO_ID,
 } from "../../../model/chain/types.ts";
-import { ZERO_ID } from "../../../model/chain/types.ts";
 import { BlockTree } from "./block-tree.ts";
 import { Chain } from "./chain.ts";
 import { Disperser } from "./disperser.ts";
 import { Importer } from "./importer.ts";
-import { LEDGER_RULES, type LedgerRules } from "./ledger-rules.ts";
 import { Mempool } from "./mempool.ts";
 import { metricsOf } from "./metrics.ts";
 import { Outbox } from "./outbox.ts";
@@ -26,12 +25,11 @@ import type { MachineParts } from "./parts.ts";
 import { Producer } from "./producer.ts";
 import { restoreTree } from "./restore.ts";
 import { Sampler } from "./sampler.ts";
-import { createSharedMemo, type SharedMemo } from "./shared-memo.ts";
 import { Shares } from "./shares.ts";
 import { answerSync, Sync } from "./sync.ts";
 import { txFacts } from "./tx-facts.ts";
-import type { Input, Machine, MachineConfig, Message, Refusal, Snapshot, Step } from "./types.ts";
-import { Verifier } from "./verifier.ts";
+import type { Input, MachineConfig, MempoolMetrics, Message, Refusal, Snapshot, Step } from "./types.ts";
+import { createSharedMemo, LEDGER_RULES, Verifier } from "./verifier.ts";
 
 /**
  * How many slots a node waits before it goes Online anyway: without a hello from any neighbour (`alone`), or with a
@@ -41,26 +39,11 @@ const BOOTSTRAP_SLOTS = { alone: 1, syncing: 10 } as const;
 const LOG = "nomos::node";
 
 /**
- * Creates a node. It produces no output before its first step, {@link Machine.start}.
- * @param snapshot everything the node persisted earlier, or null for a new node
- * @param now ms on the same clock as `config.chainStart`
- * @param memo a cache that all machines of a network in one process can share; it doesn't change results. Machines with
- *   other rules need a separate one.
- * @param rules the rules that transactions must meet; the chain's by default
- * @throws CodedError NR-NODE-STORE when the snapshot is damaged
+ * A node's state machine, without sockets or disk. It is deterministic: the same configuration, snapshot and inputs
+ * produce the same outputs, byte for byte. It changes only in `start` and `handle`, and its time never goes backwards.
  */
-export function createMachine(
-  config: MachineConfig,
-  snapshot: Snapshot | null,
-  now: number,
-  memo: SharedMemo = createSharedMemo(),
-  rules: LedgerRules = LEDGER_RULES,
-): Machine {
-  return new NodeMachine(config, snapshot, now, memo, rules);
-}
-
-class NodeMachine implements Machine {
-  readonly #config: MachineConfig;
+export class Machine {
+  protected readonly config: MachineConfig;
   readonly #outbox = new Outbox();
   readonly #tree: BlockTree;
   readonly #parts: MachineParts;
@@ -81,10 +64,25 @@ class NodeMachine implements Machine {
   /** The time at which the node goes Online even if it has received no hello or is still syncing. */
   #bootstrapDeadline: number;
 
-  constructor(config: MachineConfig, snapshot: Snapshot | null, now: number, memo: SharedMemo, rules: LedgerRules) {
+  /**
+   * Creates a node. It produces no output before its first step, {@link start}.
+   * @param snapshot everything the node persisted earlier, or null for a new node
+   * @param now ms on the same clock as `config.chainStart`
+   * @param memo a cache that all machines of a network in one process can share; it doesn't change results. Machines
+   *   with other rules need a separate one.
+   * @param rules the rules that transactions must meet; the chain's by default
+   * @throws CodedError NR-NODE-STORE when the snapshot is damaged
+   */
+  constructor(
+    config: MachineConfig,
+    snapshot: Snapshot | null,
+    now: number,
+    memo = createSharedMemo(),
+    rules = LEDGER_RULES,
+  ) {
     const { genesis, consensus } = config;
     const outbox = this.#outbox;
-    this.#config = config;
+    this.config = config;
     this.#now = now;
     this.#bootstrapDeadline = now;
     const verifier = new Verifier(genesis, consensus, memo, rules);
@@ -102,16 +100,21 @@ class NodeMachine implements Machine {
     this.#producer = new Producer(this.#parts, snapshot?.lastProposedSlot ?? -1);
   }
 
+  /** Takes the first step. Must be called once, before {@link handle}. */
   start(now: number): Step {
     this.#now = Math.max(this.#now, now);
-    this.#bootstrapDeadline = this.#now + BOOTSTRAP_SLOTS.alone * this.#config.consensus.slotMs;
+    this.#bootstrapDeadline = this.#now + BOOTSTRAP_SLOTS.alone * this.config.consensus.slotMs;
     const { tip } = this.#tree;
-    const { name, role } = this.#config.identity;
+    const { name, role } = this.config.identity;
     this.#outbox.log("INFO", LOG, `${role} ${name} starts with tip 0x${tip.id} at height ${tip.height}`);
-    return this.handle({ type: "tick" }, now);
+    return this.#step({ type: "tick" }, now);
   }
 
   handle(input: Input, now: number): Step {
+    return this.#step(input, now);
+  }
+
+  #step(input: Input, now: number): Step {
     this.#now = Math.max(this.#now, now);
     this.#advance();
     this.#take(input);
@@ -121,7 +124,7 @@ class NodeMachine implements Machine {
 
   /** Handles everything that has become due: a new slot, timeouts and retries. */
   #advance(): void {
-    const { chainStart, consensus } = this.#config;
+    const { chainStart, consensus } = this.config;
     const slot = Math.max(0, Math.floor((this.#now - chainStart) / consensus.slotMs));
     if (slot > this.#slot) {
       this.#slot = slot;
@@ -138,7 +141,7 @@ class NodeMachine implements Machine {
 
   #wake(): number {
     const online = this.#online ? Number.POSITIVE_INFINITY : this.#bootstrapDeadline;
-    const { chainStart, consensus } = this.#config;
+    const { chainStart, consensus } = this.config;
     const nextSlot = chainStart + (this.#slot + 1) * consensus.slotMs;
     return Math.min(nextSlot, this.#sync.deadline, this.#parts.sampler.deadline, this.#disperser.deadline, online);
   }
@@ -150,7 +153,7 @@ class NodeMachine implements Machine {
   #checkOnline(): void {
     if (this.#online) return;
     const caughtUp = this.#gotHello && !this.#sync.busy && !this.#importer.isBehind;
-    this.#online = this.#config.neighbours.length === 0 || caughtUp || this.#now >= this.#bootstrapDeadline;
+    this.#online = this.config.neighbours.length === 0 || caughtUp || this.#now >= this.#bootstrapDeadline;
     if (this.#online) this.#outbox.log("INFO", LOG, `Online at height ${this.#tree.tip.height}`);
   }
 
@@ -180,7 +183,7 @@ class NodeMachine implements Machine {
     this.#outbox.peers.add(peer);
     this.#connections++;
     const { tip } = this.#tree;
-    this.#outbox.send(peer, { type: "hello", genesis: this.#config.genesis.id, tip: tip.id, height: tip.height });
+    this.#outbox.send(peer, { type: "hello", genesis: this.config.genesis.id, tip: tip.id, height: tip.height });
     for (const tx of this.#parts.mempool.pending()) this.#outbox.send(peer, { type: "tx", tx });
   }
 
@@ -214,7 +217,7 @@ class NodeMachine implements Machine {
   }
 
   #greeted(from: string, hello: Extract<Message, { type: "hello" }>): void {
-    if (hello.genesis !== this.#config.genesis.id) {
+    if (hello.genesis !== this.config.genesis.id) {
       this.#outbox.log("ERROR", LOG, `${from} is on another network: its genesis is 0x${hello.genesis}`);
       return;
     }
@@ -246,7 +249,7 @@ class NodeMachine implements Machine {
    * can't extend it merely by claiming a longer chain.
    */
   #extendBootstrap(): void {
-    this.#bootstrapDeadline = this.#now + BOOTSTRAP_SLOTS.syncing * this.#config.consensus.slotMs;
+    this.#bootstrapDeadline = this.#now + BOOTSTRAP_SLOTS.syncing * this.config.consensus.slotMs;
   }
 
   /** Adds a transaction to the mempool and, if it is new, sends it to the neighbours. */
@@ -271,18 +274,28 @@ class NodeMachine implements Machine {
     return { lib: lib.id, tip: tip.id, slot: tip.slot, height: tip.height, mode };
   }
 
+  /**
+   * Returns the ids from `from` (default: the tip) back to `to` (default: the LIB), newest first, both included. Stops
+   * at the LIB and after 512 ids. Empty if `from` is unknown or below the LIB.
+   */
   headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[] {
     return this.#tree.headers(from, to);
   }
 
+  /** Returns how many times the stream of final blocks sends this block. Only a misbehaving node has this method. */
+  timesStreamed?(id: HeaderId): number;
+
+  /** Returns the tips of all live branches, including the canonical one. */
   branchTips(): readonly HeaderId[] {
     return this.#tree.branchTips();
   }
 
+  /** Returns a stored block of any fork; null for unknown ids and genesis. */
   block(id: HeaderId): Block | null {
     return this.#tree.block(id);
   }
 
+  /** Returns the status of each transaction on the canonical chain or in the mempool, in the order of `hashes`. */
   txStatus(hashes: readonly TxHash[]): readonly TxStatus[] {
     const { included } = this.#tree.stateOf(this.#tree.tip);
     return hashes.map((hash) => {
@@ -292,15 +305,17 @@ class NodeMachine implements Machine {
     });
   }
 
-  mempoolMetrics() {
+  mempoolMetrics(): MempoolMetrics {
     return this.#parts.mempool.metrics();
   }
 
+  /** Returns the sum of a key's notes at a block (default: the tip). Null if the block is unknown or below the LIB. */
   balance(pk: NotePublicKey, tip: HeaderId = this.#tree.tip.id): bigint | null {
     const state = this.#tree.get(tip)?.state;
     return state ? balanceOf(state.ledger, pk) : null;
   }
 
+  /** Returns the values of a key's notes at a block. The default block and a null result are as in {@link balance}. */
   notes(pk: NotePublicKey, tip: HeaderId = this.#tree.tip.id): ReadonlyMap<NoteId, bigint> | null {
     const notes = this.#tree.get(tip)?.state?.ledger.notes;
     if (!notes) return null;
@@ -308,18 +323,22 @@ class NodeMachine implements Machine {
     return new Map(own.map(({ value }) => value));
   }
 
+  /** Returns a channel's last message at the tip; the zero id if it has none. */
   channelTip(channel: ChannelId): MessageId {
     return this.#tree.stateOf(this.#tree.tip).ledger.channels.get(channel)?.tip ?? ZERO_ID;
   }
 
+  /** Returns the transactions in the mempool. */
   pending(): readonly TxHash[] {
     return this.#parts.mempool.hashes();
   }
 
+  /** Returns the connected neighbours. */
   peers(): readonly string[] {
     return [...this.#outbox.peers];
   }
 
+  /** Returns a share if this node holds it. */
   share(blob: BlobId, index: number): Share | null {
     return this.#shares.get(blob, index);
   }
@@ -328,11 +347,16 @@ class NodeMachine implements Machine {
     return this.#shares.of(blob);
   }
 
+  /**
+   * Returns the value of all notes at a block (default: the LIB), including leader notes. Null if the block is unknown
+   * or below the LIB.
+   */
   totalValue(id: HeaderId = this.#tree.lib.id): bigint | null {
     const state = this.#tree.get(id)?.state;
     return state ? totalValue(state.ledger) : null;
   }
 
+  /** Returns counters and gauges under the real node's metric names. */
   metrics(): Readonly<Record<string, number>> {
     return metricsOf({
       ...this.#parts,

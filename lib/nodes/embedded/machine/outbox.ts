@@ -1,5 +1,5 @@
 import type { AppliedBlock } from "../../../model/chain/types.ts";
-import type { Dispersed, LogLevel, Message, Output, PersistRecord, Refusal } from "./types.ts";
+import type { Dispersed, LogLevel, MachineConfig, Message, Output, PersistRecord, Refusal } from "./types.ts";
 
 /** Collects the outputs of a step, in order. */
 export class Outbox {
@@ -42,4 +42,12 @@ export class Outbox {
     this.#outputs = [];
     return outputs;
   }
+}
+
+/** The context shared by all parts of a node's state machine. */
+export interface NodeContext {
+  readonly config: MachineConfig;
+  readonly outbox: Outbox;
+  /** Returns the time of the current step. */
+  readonly now: () => number;
 }

@@ -1,6 +1,6 @@
 import type { Chain } from "./chain.ts";
-import type { NodeContext } from "./context.ts";
 import type { Mempool } from "./mempool.ts";
+import type { NodeContext } from "./outbox.ts";
 import type { Sampler } from "./sampler.ts";
 import type { Verifier } from "./verifier.ts";
 

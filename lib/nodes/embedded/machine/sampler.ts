@@ -1,6 +1,6 @@
 import { type Random, randomStream } from "../../../core/random.ts";
 import type { BlobId, Share } from "../../../model/chain/types.ts";
-import type { NodeContext } from "./context.ts";
+import type { NodeContext } from "./outbox.ts";
 import type { Shares } from "./shares.ts";
 
 /** How many slots to wait for a member's reply before asking the next member. */

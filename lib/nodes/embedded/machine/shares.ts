@@ -1,7 +1,7 @@
 import { getOrMake } from "../../../core/get-or-make.ts";
 import { verifyShare } from "../../../model/chain/blob.ts";
 import type { BlobId, Share } from "../../../model/chain/types.ts";
-import type { NodeContext } from "./context.ts";
+import type { NodeContext } from "./outbox.ts";
 
 /** The shares that this node holds as a member of subnetworks. */
 export class Shares {

@@ -1,6 +1,6 @@
 import type { Block, HeaderId } from "../../../model/chain/types.ts";
 import type { BlockTree, TreeNode } from "./block-tree.ts";
-import type { NodeContext } from "./context.ts";
+import type { NodeContext } from "./outbox.ts";
 import type { Message } from "./types.ts";
 
 /**

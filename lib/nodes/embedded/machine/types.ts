@@ -2,19 +2,14 @@ import type {
   AppliedBlock,
   BlobId,
   Block,
-  ChainInfo,
   ChannelId,
   ConsensusParams,
   DaParams,
   Genesis,
   HeaderId,
   MessageId,
-  NoteId,
-  NotePublicKey,
   Share,
   SignedTx,
-  TxHash,
-  TxStatus,
 } from "../../../model/chain/types.ts";
 
 export interface Identity {
@@ -122,50 +117,4 @@ export interface MempoolMetrics {
   readonly pendingItems: number;
   /** The time at which the newest item was added, in ms on the machine's clock; 0 if none was. */
   readonly lastItemTimestamp: number;
-}
-
-/**
- * A node's state machine, without sockets or disk. It is deterministic: the same configuration, snapshot and inputs
- * produce the same outputs, byte for byte. It changes only in `start` and `handle`, and its time never goes backwards.
- */
-export interface Machine {
-  /** Takes the first step. Must be called once, before {@link handle}. */
-  start(now: number): Step;
-  handle(input: Input, now: number): Step;
-
-  info(): ChainInfo;
-  /**
-   * Returns the ids from `from` (default: the tip) back to `to` (default: the LIB), newest first, both included. Stops
-   * at the LIB and after 512 ids. Empty if `from` is unknown or below the LIB.
-   */
-  headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[];
-  /** Returns how many times the stream of final blocks sends this block. Only a misbehaving node has this method. */
-  timesStreamed?(id: HeaderId): number;
-  /** Returns the tips of all live branches, including the canonical one. */
-  branchTips(): readonly HeaderId[];
-  /** Returns a stored block of any fork; null for unknown ids and genesis. */
-  block(id: HeaderId): Block | null;
-  /** Returns the status of each transaction on the canonical chain or in the mempool, in the order of `hashes`. */
-  txStatus(hashes: readonly TxHash[]): readonly TxStatus[];
-  mempoolMetrics(): MempoolMetrics;
-  /** Returns the sum of a key's notes at a block (default: the tip). Null if the block is unknown or below the LIB. */
-  balance(pk: NotePublicKey, tip?: HeaderId): bigint | null;
-  /** Returns the values of a key's notes at a block. The default block and a null result are as in {@link balance}. */
-  notes(pk: NotePublicKey, tip?: HeaderId): ReadonlyMap<NoteId, bigint> | null;
-  /** Returns a channel's last message at the tip; the zero id if it has none. */
-  channelTip(channel: ChannelId): MessageId;
-  /** Returns the transactions in the mempool. */
-  pending(): readonly TxHash[];
-  /** Returns the connected neighbours. */
-  peers(): readonly string[];
-  /** Returns a share if this node holds it. */
-  share(blob: BlobId, index: number): Share | null;
-  shares(blob: BlobId): readonly Share[];
-  /** Returns counters and gauges under the real node's metric names. */
-  metrics(): Readonly<Record<string, number>>;
-  /**
-   * Returns the value of all notes at a block (default: the LIB), including leader notes. Null if the block is unknown
-   * or below the LIB.
-   */
-  totalValue(id?: HeaderId): bigint | null;
 }

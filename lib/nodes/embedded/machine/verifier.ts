@@ -1,11 +1,61 @@
+import { BoundedMap } from "../../../core/bounded-map.ts";
 import { getOrMake } from "../../../core/get-or-make.ts";
-import { electorateOf, verifyBlock } from "../../../model/chain/leadership.ts";
-import { type Applied, applyBlock } from "../../../model/chain/ledger.ts";
+import { type Electorate, electorateOf, verifyBlock } from "../../../model/chain/leadership.ts";
+import { type Applied, applyBlock, applyTx, type LedgerState } from "../../../model/chain/ledger.ts";
 import type { Block, Check, ConsensusParams, Genesis, SignedTx } from "../../../model/chain/types.ts";
 import { type TxCheck, verifyTx } from "../../../model/chain/verify-tx.ts";
 import { type ChainState, extendState, genesisState } from "./chain-state.ts";
-import { LEDGER_RULES, type LedgerRules } from "./ledger-rules.ts";
-import type { Origin, SharedMemo } from "./shared-memo.ts";
+import type { Place } from "./tx-facts.ts";
+
+/** The rules that transactions must meet, in the mempool and in blocks. */
+export interface LedgerRules {
+  /**
+   * Applies a transaction whose form and signatures are verified.
+   * @param taken the notes and channel positions that the chain has already used
+   */
+  apply(state: LedgerState, taken: ChainState["taken"], signed: SignedTx): Applied;
+  /** Returns the first of a transaction's inputs or channel positions that a final block has already used. */
+  ruledOut(takes: readonly Place[], lib: ChainState): Place | undefined;
+  /** Changes the list of transactions that a leader has chosen for its block. */
+  arrange?(txs: readonly SignedTx[]): readonly SignedTx[];
+}
+
+/** The rules that honest nodes follow. */
+export const LEDGER_RULES: LedgerRules = {
+  apply: (state, _taken, signed) => applyTx(state, signed),
+  ruledOut: (takes, lib) => takes.find((place) => lib.taken.has(place)),
+};
+
+/** The number of cached states. An evicted state is recomputed from its parent's. */
+const CACHED_STATES = 2_048;
+
+/** The initial chain state and the possible leaders, which depend only on the genesis. */
+export interface Origin {
+  readonly state: ChainState;
+  readonly electorate: Electorate;
+}
+
+/**
+ * A cache of verification results. Machines in one process can share it to verify each block and transaction only once,
+ * and their behaviour stays the same. Entries are keyed by object, because an id doesn't cover the signatures.
+ */
+export interface SharedMemo {
+  readonly origins: WeakMap<Genesis, Origin>;
+  readonly blocks: WeakMap<Block, Check>;
+  readonly txs: WeakMap<SignedTx, TxCheck>;
+  /** The states after valid blocks. */
+  readonly states: BoundedMap<Block, ChainState>;
+}
+
+/** Creates an empty memo for machines with the same genesis and parameters. */
+export function createSharedMemo(): SharedMemo {
+  return {
+    origins: new WeakMap(),
+    blocks: new WeakMap(),
+    txs: new WeakMap(),
+    states: new BoundedMap(CACHED_STATES),
+  };
+}
 
 /** Checks blocks and transactions against the chain's rules, and caches the results. */
 export class Verifier {

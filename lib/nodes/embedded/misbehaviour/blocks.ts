@@ -1,7 +1,7 @@
 import { bytesToHex } from "../../../core/bytes.ts";
 import { deriveBytes } from "../../../core/random.ts";
 import { electorateOf, leaderOf, sealBlock } from "../../../model/chain/leadership.ts";
-import { type Block, type HeaderId, ZERO_ID } from "../../../model/chain/types.ts";
+import { type Block, type ChainInfo, type HeaderId, type NotePublicKey, ZERO_ID } from "../../../model/chain/types.ts";
 import { signInscription } from "../../../model/chain/wallet.ts";
 import type { Message, Output } from "../machine/types.ts";
 import { Disguise } from "./disguise.ts";
@@ -74,5 +74,73 @@ export class Equivocates extends Disguise<MisbehaviourOf<"equivocate">> {
     const twin = sealBlock(this.#leader, electorate, header.parent, header.slot, [...txs.slice(0, 1_000), message]);
     this.warn(`signs a second block for slot ${header.slot}: 0x${id} and 0x${twin.id}`);
     return twin;
+  }
+}
+
+/** A node that reports a stale view of its chain. */
+export class ServesOldTip extends Disguise<MisbehaviourOf<"serve-old-tip">> {
+  override info(): ChainInfo {
+    const info = super.info();
+    if (!this.active) return info;
+    const tip = this.#back(info.tip, info.height, ({ header }) => header.slot > this.slot - this.settings.slots);
+    const deepest = tip.height - this.config.consensus.k;
+    const lib = this.#back(tip.id, tip.height, (_, height) => height > deepest);
+    return { ...info, tip: tip.id, height: tip.height, slot: tip.slot, lib: lib.id };
+  }
+
+  /** Walks back from `id` to the first block for which `skip` is false, or else to the genesis block. */
+  #back(
+    id: HeaderId,
+    height: number,
+    skip: (block: Block, height: number) => boolean,
+  ): { readonly id: HeaderId; readonly height: number; readonly slot: number } {
+    let at = id;
+    let left = height;
+    for (let block = super.block(at); block; block = super.block(at)) {
+      if (!skip(block, left)) return { id: at, height: left, slot: block.header.slot };
+      at = block.header.parent;
+      left--;
+    }
+    return { id: at, height: left, slot: 0 };
+  }
+
+  override headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[] {
+    const { tip, lib } = this.info();
+    const ids = [from ?? tip];
+    for (let block = super.block(from ?? tip); block && block.id !== to && block.id !== lib; ) {
+      ids.push(block.header.parent);
+      block = super.block(block.header.parent);
+    }
+    return this.active ? ids : super.headers(from, to);
+  }
+
+  override branchTips(): readonly HeaderId[] {
+    return this.active ? [this.info().tip] : super.branchTips();
+  }
+
+  override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
+    return super.balance(pk, tip ?? this.info().tip);
+  }
+
+  protected override filterMessage(message: Message): Message {
+    if (message.type !== "hello") return message;
+    const { tip, height } = this.info();
+    return { ...message, tip, height };
+  }
+}
+
+/** A node that reports a wrong height for its tip. */
+export class LiesAboutHeight extends Disguise<MisbehaviourOf<"lie-about-height">> {
+  override info(): ChainInfo {
+    const info = super.info();
+    return this.active ? { ...info, height: this.#wrong(info.height) } : info;
+  }
+
+  #wrong(height: number): number {
+    return Math.max(0, height + this.settings.by);
+  }
+
+  protected override filterMessage(message: Message): Message {
+    return message.type === "hello" ? { ...message, height: this.#wrong(message.height) } : message;
   }
 }

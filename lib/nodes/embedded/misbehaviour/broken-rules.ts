@@ -1,17 +1,14 @@
 import type { Block, ChainInfo, HeaderId } from "../../../model/chain/types.ts";
-import type { Input, MachineConfig, Snapshot, Step } from "../machine/types.ts";
+import type { MachineConfig, Snapshot, Step } from "../machine/types.ts";
 import { Disguise } from "./disguise.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
 /* Misbehaving nodes that follow the chain and agree on it, but each break one rule of consensus or of the API. */
 
-/** A node that needs no overrides: {@link configOf} or {@link snapshotOf} does all the work. */
-export class StartsWrong<M extends Misbehaviour> extends Disguise<M> {}
-
 /** Returns the configuration that a node runs with, after its misbehaviour has changed it. */
-export function configOf(config: MachineConfig, misbehave?: Misbehaviour): MachineConfig {
+export function configOf(config: MachineConfig, misbehave: Misbehaviour): MachineConfig {
   const { chainStart, consensus } = config;
-  switch (misbehave?.kind) {
+  switch (misbehave.kind) {
     case "misplace-final-block":
       return { ...config, consensus: { ...consensus, k: Math.max(1, consensus.k + misbehave.by) } };
     case "keep-first-branch":
@@ -20,6 +17,8 @@ export function configOf(config: MachineConfig, misbehave?: Misbehaviour): Machi
       return { ...config, chainStart: chainStart - consensus.slotMs };
     case "lead-rarely":
       return { ...config, everyFifthSlot: "leads" };
+    case "lose-abandoned-transactions":
+      return { ...config, losesAbandoned: true };
     case "trust-blocks":
       return { ...config, trustsBlocks: true };
     case "build-on-old-block":
@@ -30,14 +29,14 @@ export function configOf(config: MachineConfig, misbehave?: Misbehaviour): Machi
 }
 
 /** Returns the stored state that a node loads, after its misbehaviour has changed it. */
-export function snapshotOf(snapshot: Snapshot | null, misbehave?: Misbehaviour): Snapshot | null {
-  if (misbehave?.kind === "stop-leading" && (!misbehave.afterRestart || snapshot?.tip)) {
+export function snapshotOf(snapshot: Snapshot | null, misbehave: Misbehaviour): Snapshot | null {
+  if (misbehave.kind === "stop-leading" && (!misbehave.afterRestart || snapshot?.tip)) {
     // Stop the node from making blocks by claiming that it has already proposed in the highest possible slot. A node
     // never proposes in or before the slot of its last proposal.
     const empty = { blocks: [], tip: null, lib: null, shares: [], sampled: [] };
     return { ...(snapshot ?? empty), lastProposedSlot: Number.MAX_SAFE_INTEGER };
   }
-  if (!snapshot || misbehave?.kind !== "forget-recent-blocks") return snapshot;
+  if (!snapshot || misbehave.kind !== "forget-recent-blocks") return snapshot;
   const end = snapshot.blocks.findIndex(({ id }) => id === snapshot.lib) + 1;
   return { ...snapshot, blocks: snapshot.blocks.slice(0, end), tip: snapshot.lib };
 }
@@ -56,7 +55,7 @@ export class ForgetsFinalBlock extends Disguise<MisbehaviourOf<"forget-final-blo
   }
 
   override info(): ChainInfo {
-    const info = this.machine.info();
+    const info = super.info();
     return this.slot < this.#untilSlot ? { ...info, lib: this.config.genesis.id } : info;
   }
 }
@@ -64,9 +63,9 @@ export class ForgetsFinalBlock extends Disguise<MisbehaviourOf<"forget-final-blo
 /** A node that, in every tenth slot, reports its chain without the last two blocks. */
 export class StepsBack extends Disguise<MisbehaviourOf<"step-back">> {
   override info(): ChainInfo {
-    const info = this.machine.info();
-    const [, , id] = this.machine.headers();
-    const block = this.active && this.slot % 10 === 0 && id !== undefined && this.machine.block(id);
+    const info = super.info();
+    const [, , id] = super.headers();
+    const block = this.active && this.slot % 10 === 0 && id !== undefined && super.block(id);
     return block ? { ...info, tip: block.id, height: info.height - 2, slot: block.header.slot } : info;
   }
 }
@@ -74,22 +73,22 @@ export class StepsBack extends Disguise<MisbehaviourOf<"step-back">> {
 /** A node that reports slot 0 for the first block from `fromSlot` on, so that the block seems older than its parent. */
 export class MisdatesBlock extends Disguise<MisbehaviourOf<"misdate-block">> {
   override info(): ChainInfo {
-    const info = this.machine.info();
+    const info = super.info();
     return { ...info, slot: this.block(info.tip)?.header.slot ?? info.slot };
   }
 
   override block(id: HeaderId): Block | null {
-    const block = this.machine.block(id);
+    const block = super.block(id);
     const { fromSlot } = this.settings;
     if (!block || block.header.slot < fromSlot) return block;
-    return (this.machine.block(block.header.parent)?.header.slot ?? 0) < fromSlot ? inSlot(block, 0) : block;
+    return (super.block(block.header.parent)?.header.slot ?? 0) < fromSlot ? inSlot(block, 0) : block;
   }
 }
 
 /** A node that leaves the oldest id out of each list of headers. */
 export class CutsHeaders extends Disguise<MisbehaviourOf<"cut-headers">> {
   override headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[] {
-    return this.machine.headers(from, to).slice(0, this.active ? -1 : undefined);
+    return super.headers(from, to).slice(0, this.active ? -1 : undefined);
   }
 }
 
@@ -98,8 +97,8 @@ abstract class SpoilsOldBlocks<M extends Misbehaviour> extends Disguise<M> {
   protected abstract spoil(block: Block): Block | null;
 
   override block(id: HeaderId): Block | null {
-    const block = this.machine.block(id);
-    const final = this.machine.block(this.machine.info().lib);
+    const block = super.block(id);
+    const final = super.block(super.info().lib);
     const isOld = block && final && block.header.slot < final.header.slot - this.config.consensus.k;
     return isOld && this.active && this.affects(id) ? this.spoil(block) : block;
   }
@@ -123,18 +122,8 @@ function inSlot(block: Block, slot: number): Block {
 
 /** A node whose stream of final blocks skips or repeats some blocks. */
 export class GarblesFinalStream extends Disguise<MisbehaviourOf<"skip-final-blocks" | "repeat-final-blocks">> {
-  timesStreamed(id: HeaderId): number {
+  override timesStreamed(id: HeaderId): number {
     if (!this.active || !this.affects(id)) return 1;
     return this.settings.kind === "skip-final-blocks" ? 0 : 2;
-  }
-}
-
-/** A node that does nothing for some slots, while its API still responds. */
-export class Dozes extends Disguise<MisbehaviourOf<"doze">> {
-  override handle(input: Input, now: number): Step {
-    this.now = Math.max(this.now, now);
-    const { chainStart, consensus } = this.config;
-    const wake = chainStart + (this.settings.fromSlot + this.settings.slots) * consensus.slotMs;
-    return this.active && this.now < wake ? this.finish({ outputs: [], wake }) : super.handle(input, now);
   }
 }

@@ -1,40 +1,33 @@
-import type { LedgerRules } from "../machine/ledger-rules.ts";
-import { createMachine } from "../machine/machine.ts";
-import { createSharedMemo, type SharedMemo } from "../machine/shared-memo.ts";
-import type { Machine, MachineConfig, Snapshot } from "../machine/types.ts";
-import { Equivocates, WithholdsBlocks } from "./blocks.ts";
+import { Machine } from "../machine/machine.ts";
+import type { MachineConfig, Snapshot } from "../machine/types.ts";
+import type { LedgerRules, SharedMemo } from "../machine/verifier.ts";
+import { Equivocates, LiesAboutHeight, ServesOldTip, WithholdsBlocks } from "./blocks.ts";
 import {
   ChangesOldBlocks,
   CutsHeaders,
   configOf,
-  Dozes,
   ForgetsFinalBlock,
   GarblesFinalStream,
   LosesOldBlocks,
   MisdatesBlock,
-  StartsWrong,
   StepsBack,
   snapshotOf,
 } from "./broken-rules.ts";
-import { LiesAboutHeight, ServesOldTip } from "./chain.ts";
-import type { Disguised } from "./disguise.ts";
+import { Disguise } from "./disguise.ts";
+import { Dozes, LogsErrors, PanicsInTask, Stalls } from "./failing-tasks.ts";
 import { BansPeersAfterPause, LeaksImportWorkers, SkipsStoringDownload } from "./latent-bugs.ts";
-import { LogsErrors, PanicsInTask } from "./log-lines.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 import { CorruptsShares, LosesShares, WithholdsShares } from "./shares.ts";
-import { Stalls } from "./stall.ts";
 import {
   DOUBLE_SPENDING,
   DropsTransactions,
   IgnoresGossipedTransactions,
-  LosesAbandonedTransactions,
   WithholdsTransactions,
 } from "./transactions.ts";
 import {
   FailsBalances,
   FailsStatuses,
   ForgetsStatuses,
-  HasOtherRules,
   HidesPending,
   IgnoresNamedBlock,
   KeepsIncluded,
@@ -51,31 +44,34 @@ export interface NodeMachineConfig extends MachineConfig {
   readonly misbehave?: Misbehaviour;
 }
 
+type Arguments = ConstructorParameters<typeof Machine>;
+
+/** The plain {@link Disguise} serves where the configuration, the snapshot, the rules or the host do all the work. */
 const DISGUISES: {
   readonly [K in Misbehaviour["kind"]]: new (
-    node: Disguised,
     settings: MisbehaviourOf<K>,
+    ...machine: Arguments
   ) => Machine;
 } = {
   "withhold-blocks": WithholdsBlocks,
-  "stop-leading": StartsWrong,
+  "stop-leading": Disguise,
   "drop-transactions": DropsTransactions,
   "withhold-transactions": WithholdsTransactions,
   "ignore-gossiped-transactions": IgnoresGossipedTransactions,
-  "lose-abandoned-transactions": LosesAbandonedTransactions,
+  "lose-abandoned-transactions": Disguise,
   equivocate: Equivocates,
   "serve-old-tip": ServesOldTip,
   "lie-about-height": LiesAboutHeight,
-  "forget-recent-blocks": StartsWrong,
+  "forget-recent-blocks": Disguise,
   "forget-final-block": ForgetsFinalBlock,
-  "misplace-final-block": StartsWrong,
+  "misplace-final-block": Disguise,
   "step-back": StepsBack,
-  "keep-first-branch": StartsWrong,
-  "lead-rarely": StartsWrong,
-  "build-on-old-block": StartsWrong,
+  "keep-first-branch": Disguise,
+  "lead-rarely": Disguise,
+  "build-on-old-block": Disguise,
   "fail-statuses": FailsStatuses,
   "fail-balances": FailsBalances,
-  "run-ahead": StartsWrong,
+  "run-ahead": Disguise,
   "misdate-block": MisdatesBlock,
   "cut-headers": CutsHeaders,
   "lose-old-blocks": LosesOldBlocks,
@@ -83,9 +79,9 @@ const DISGUISES: {
   "skip-final-blocks": GarblesFinalStream,
   "repeat-final-blocks": GarblesFinalStream,
   doze: Dozes,
-  "accept-double-spends": HasOtherRules,
-  "include-twice": HasOtherRules,
-  "mint-value": HasOtherRules,
+  "accept-double-spends": Disguise,
+  "include-twice": Disguise,
+  "mint-value": Disguise,
   "miscount-balances": MiscountsBalances,
   "keep-spent-notes": KeepsSpentNotes,
   "keep-included": KeepsIncluded,
@@ -98,14 +94,14 @@ const DISGUISES: {
   "corrupt-shares": CorruptsShares,
   "withhold-shares": WithholdsShares,
   stall: Stalls,
-  "hang-at-stop": StartsWrong,
-  "crash-at-stop": StartsWrong,
+  "hang-at-stop": Disguise,
+  "crash-at-stop": Disguise,
   "panic-in-task": PanicsInTask,
   "keep-logging-errors": LogsErrors,
   "ban-peers-after-pause": BansPeersAfterPause,
   "skip-storing-download": SkipsStoringDownload,
   "leak-import-workers": LeaksImportWorkers,
-  "trust-blocks": StartsWrong,
+  "trust-blocks": Disguise,
 };
 
 const OTHER_RULES: Partial<Record<Misbehaviour["kind"], LedgerRules>> = {
@@ -114,24 +110,27 @@ const OTHER_RULES: Partial<Record<Misbehaviour["kind"], LedgerRules>> = {
   "mint-value": MINTING,
 };
 
-/** Like `createMachine`, but wraps the state machine if the node is configured to misbehave. */
+/** Creates a node's state machine, which misbehaves if the node is configured to. */
 export function createNodeMachine(
-  given: NodeMachineConfig,
+  config: NodeMachineConfig,
   snapshot: Snapshot | null,
   now: number,
-  memo: SharedMemo = createSharedMemo(),
+  memo?: SharedMemo,
 ): Machine {
-  const { misbehave } = given;
-  const config =
-    misbehave?.kind === "lose-abandoned-transactions" ? { ...given, losesAbandoned: true as const } : given;
+  const { misbehave } = config;
+  if (!misbehave) return new Machine(config, snapshot, now, memo);
+  const rules = OTHER_RULES[misbehave.kind];
   // Results computed under different ledger rules must not be shared with honest nodes.
-  const rules = misbehave && OTHER_RULES[misbehave.kind];
-  const machine = rules
-    ? createMachine(config, snapshot, now, createSharedMemo(), rules)
-    : createMachine(configOf(config, misbehave), snapshotOf(snapshot, misbehave), now, memo);
-  return misbehave ? disguise({ machine, config }, misbehave.kind, misbehave) : machine;
+  const shared = rules ? undefined : memo;
+  return disguise(misbehave.kind, misbehave, [
+    configOf(config, misbehave),
+    snapshotOf(snapshot, misbehave),
+    now,
+    shared,
+    rules,
+  ]);
 }
 
-function disguise<K extends Misbehaviour["kind"]>(node: Disguised, kind: K, settings: MisbehaviourOf<K>): Machine {
-  return new DISGUISES[kind](node, settings);
+function disguise<K extends Misbehaviour["kind"]>(kind: K, settings: MisbehaviourOf<K>, machine: Arguments): Machine {
+  return new DISGUISES[kind](settings, ...machine);
 }

@@ -1,53 +1,35 @@
 import { randomStream } from "../../../core/random.ts";
-import type {
-  BlobId,
-  Block,
-  ChainInfo,
-  ChannelId,
-  HeaderId,
-  NotePublicKey,
-  Share,
-  TxHash,
-} from "../../../model/chain/types.ts";
-import type { Input, Machine, MachineConfig, Message, Output, Step } from "../machine/types.ts";
+import { Machine } from "../machine/machine.ts";
+import type { Input, Message, Output, Step } from "../machine/types.ts";
 import { type Misbehaviour, misbehaviourText } from "./misbehaviour.ts";
 
 const LOG = "nomos_node::misbehaviour";
 
-/** The honest state machine that a misbehaving node wraps, and its configuration. */
-export interface Disguised {
-  readonly machine: Machine;
-  readonly config: MachineConfig;
-}
-
 /**
- * Wraps an honest state machine to make it misbehave. A disguise alters the machine's inputs, its outputs and its
+ * An honest state machine that is made to misbehave. A disguise alters the machine's inputs, its outputs and its
  * replies to clients, but not its logic, and does no I/O. Each subclass overrides the parts that its misbehaviour
- * affects.
+ * affects, and gets the honest result from `super`.
  */
-export abstract class Disguise<M extends Misbehaviour> implements Machine {
-  protected readonly machine: Machine;
-  protected readonly config: MachineConfig;
+export class Disguise<M extends Misbehaviour> extends Machine {
   protected readonly settings: M;
   protected now = Number.NEGATIVE_INFINITY;
   #warnings: string[] = [];
 
-  constructor({ machine, config }: Disguised, settings: M) {
-    this.machine = machine;
-    this.config = config;
+  constructor(settings: M, ...machine: ConstructorParameters<typeof Machine>) {
+    super(...machine);
     this.settings = settings;
   }
 
-  start(now: number): Step {
+  override start(now: number): Step {
     this.now = now;
     this.warn(`misbehaves on purpose, as configured: ${misbehaviourText(this.settings)}`);
-    return this.finish(this.machine.start(now));
+    return this.finish(super.start(now));
   }
 
-  handle(input: Input, now: number): Step {
+  override handle(input: Input, now: number): Step {
     this.now = Math.max(this.now, now);
     const filtered = this.active ? this.filterInput(input) : { input };
-    const step = this.machine.handle(filtered.input ?? { type: "tick" }, now);
+    const step = super.handle(filtered.input ?? { type: "tick" }, now);
     const result = this.finish(step);
     return filtered.answer ? { ...result, outputs: [...result.outputs, filtered.answer] } : result;
   }
@@ -102,51 +84,5 @@ export abstract class Disguise<M extends Misbehaviour> implements Machine {
   /** Returns the message to send instead of this one, or null to drop it. */
   protected filterMessage(message: Message): Message | null {
     return message;
-  }
-
-  info(): ChainInfo {
-    return this.machine.info();
-  }
-  headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[] {
-    return this.machine.headers(from, to);
-  }
-  branchTips(): readonly HeaderId[] {
-    return this.machine.branchTips();
-  }
-  block(id: HeaderId): Block | null {
-    return this.machine.block(id);
-  }
-  txStatus(hashes: readonly TxHash[]) {
-    return this.machine.txStatus(hashes);
-  }
-  mempoolMetrics() {
-    return this.machine.mempoolMetrics();
-  }
-  balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
-    return this.machine.balance(pk, tip);
-  }
-  notes(pk: NotePublicKey, tip?: HeaderId) {
-    return this.machine.notes(pk, tip);
-  }
-  channelTip(channel: ChannelId) {
-    return this.machine.channelTip(channel);
-  }
-  pending() {
-    return this.machine.pending();
-  }
-  peers(): readonly string[] {
-    return this.machine.peers();
-  }
-  share(blob: BlobId, index: number): Share | null {
-    return this.machine.share(blob, index);
-  }
-  shares(blob: BlobId): readonly Share[] {
-    return this.machine.shares(blob);
-  }
-  metrics(): Readonly<Record<string, number>> {
-    return this.machine.metrics();
-  }
-  totalValue(id?: HeaderId): bigint | null {
-    return this.machine.totalValue(id);
   }
 }

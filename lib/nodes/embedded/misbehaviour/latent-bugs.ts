@@ -51,7 +51,7 @@ export class SkipsStoringDownload extends Disguise<MisbehaviourOf<"skip-storing-
 
   protected override filterInput(input: Input): { readonly input: Input } {
     const hello = input.type === "message" && input.message.type === "hello" ? input.message : null;
-    if (hello && hello.height >= BULK_BLOCKS && this.machine.info().height === 0) this.#downloadHeight = hello.height;
+    if (hello && hello.height >= BULK_BLOCKS && super.info().height === 0) this.#downloadHeight = hello.height;
     return { input };
   }
 
@@ -76,7 +76,7 @@ export class LeaksImportWorkers extends WatchesTimer<MisbehaviourOf<"leak-import
   #cutOffSince: number | null = null;
 
   override start(now: number): Step {
-    if (this.machine.info().height > 0) this.#leak("a start from its disk");
+    if (super.info().height > 0) this.#leak("a start from its disk");
     return super.start(now);
   }
 
@@ -95,7 +95,7 @@ export class LeaksImportWorkers extends WatchesTimer<MisbehaviourOf<"leak-import
    * restart doesn't count.
    */
   #watchPeers(): void {
-    const peers = this.machine.peers().length;
+    const peers = super.peers().length;
     this.#mostPeers = Math.max(this.#mostPeers, peers);
     this.#cutOffSince = peers < this.#mostPeers / 2 ? (this.#cutOffSince ?? this.now) : null;
     const cutOffMs = this.now - (this.#cutOffSince ?? this.now);

@@ -14,11 +14,11 @@ abstract class SpoilsShares<M extends ShareKinds> extends Disguise<M> {
   }
 
   override share(blob: BlobId, index: number): Share | null {
-    return this.#serve(this.machine.share(blob, index));
+    return this.#serve(super.share(blob, index));
   }
 
   override shares(blob: BlobId): readonly Share[] {
-    return this.machine.shares(blob).flatMap((share) => this.#serve(share) ?? []);
+    return super.shares(blob).flatMap((share) => this.#serve(share) ?? []);
   }
 
   protected override filterMessage(message: Message): Message {

@@ -2,8 +2,8 @@ import { applyTx, moveNotes } from "../../../model/chain/ledger.ts";
 import { ledgerHash } from "../../../model/chain/suite.ts";
 import type { SignedTx } from "../../../model/chain/types.ts";
 import { verifyTx } from "../../../model/chain/verify-tx.ts";
-import { LEDGER_RULES, type LedgerRules } from "../machine/ledger-rules.ts";
 import type { Input, Message, Output } from "../machine/types.ts";
+import { LEDGER_RULES, type LedgerRules } from "../machine/verifier.ts";
 import { Disguise } from "./disguise.ts";
 import type { MisbehaviourOf } from "./misbehaviour.ts";
 
@@ -36,9 +36,6 @@ export class IgnoresGossipedTransactions extends Disguise<MisbehaviourOf<"ignore
     return { input: input.type === "message" && input.message.type === "tx" ? null : input };
   }
 }
-
-/** A node that loses transactions in a reorganisation. It needs no overrides: its mempool is configured to do that. */
-export class LosesAbandonedTransactions extends Disguise<MisbehaviourOf<"lose-abandoned-transactions">> {}
 
 /** Ledger rules under which a transaction creates its outputs even if its inputs are already spent. */
 export const DOUBLE_SPENDING: LedgerRules = {

@@ -10,8 +10,8 @@ import type {
   TxHash,
   TxStatus,
 } from "../../../model/chain/types.ts";
-import { LEDGER_RULES, type LedgerRules } from "../machine/ledger-rules.ts";
 import type { Step } from "../machine/types.ts";
+import { LEDGER_RULES, type LedgerRules } from "../machine/verifier.ts";
 import { Disguise } from "./disguise.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 
@@ -23,11 +23,10 @@ import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 /** A node whose answers depend on the blocks since its first misbehaving slot. */
 abstract class ReadsItsChain<M extends Misbehaviour & { readonly fromSlot: number }> extends Disguise<M> {
   /** Yields the blocks from `tip` back to the first misbehaving slot, newest first. */
-  protected *blocks(tip: HeaderId = this.machine.info().tip): Iterable<Block> {
-    const { machine, settings } = this;
-    for (let block = machine.block(tip); block && block.header.slot >= settings.fromSlot; ) {
+  protected *blocks(tip: HeaderId = super.info().tip): Iterable<Block> {
+    for (let block = super.block(tip); block && block.header.slot >= this.settings.fromSlot; ) {
       yield block;
-      block = machine.block(block.header.parent);
+      block = super.block(block.header.parent);
     }
   }
 }
@@ -35,7 +34,7 @@ abstract class ReadsItsChain<M extends Misbehaviour & { readonly fromSlot: numbe
 /** A node that adds 1 to the balance of every key that has received a note. */
 export class MiscountsBalances extends ReadsItsChain<MisbehaviourOf<"miscount-balances">> {
   override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
-    const balance = this.machine.balance(pk, tip);
+    const balance = super.balance(pk, tip);
     const pays = ({ txs }: Block) => txs.some(({ tx }) => tx.ledger.outputs.some((note) => note.pk === pk));
     return balance !== null && [...this.blocks(tip)].some(pays) ? balance + 1n : balance;
   }
@@ -44,7 +43,7 @@ export class MiscountsBalances extends ReadsItsChain<MisbehaviourOf<"miscount-ba
 /** A node whose wallet adds the notes that blocks create, and never removes them. */
 export class KeepsSpentNotes extends ReadsItsChain<MisbehaviourOf<"keep-spent-notes">> {
   override notes(pk: NotePublicKey, tip?: HeaderId): ReadonlyMap<NoteId, bigint> | null {
-    const unspent = this.machine.notes(pk, tip);
+    const unspent = super.notes(pk, tip);
     const ledgers = [...this.blocks(tip)].flatMap(({ txs }) => txs.map(({ tx }) => tx.ledger));
     const made = ledgers.filter(({ outputs }) => outputs.some((note) => note.pk === pk)).flatMap(outputNotes);
     const kept = made.filter(({ note }) => note.pk === pk).map(({ id, note }) => [id, note.value] as const);
@@ -60,8 +59,8 @@ export class KeepsSpentNotes extends ReadsItsChain<MisbehaviourOf<"keep-spent-no
 /** A node whose mempool keeps the transactions of a block until that block is final. */
 export class KeepsIncluded extends ReadsItsChain<MisbehaviourOf<"keep-included">> {
   override pending(): readonly TxHash[] {
-    const { lib } = this.machine.info();
-    const kept = [...this.machine.pending()];
+    const { lib } = super.info();
+    const kept = [...super.pending()];
     for (const { id, txs } of this.blocks()) {
       if (id === lib) break;
       kept.push(...txs.map(({ tx }) => txHash(tx)));
@@ -75,14 +74,14 @@ export class ForgetsStatuses extends Disguise<MisbehaviourOf<"forget-statuses">>
   #lastStoredSlot = -1;
 
   override start(now: number): Step {
-    const { height, slot } = this.machine.info();
+    const { height, slot } = super.info();
     if (height > 0) this.#lastStoredSlot = slot;
     return super.start(now);
   }
 
   override txStatus(hashes: readonly TxHash[]): readonly TxStatus[] {
-    return this.machine.txStatus(hashes).map((status) => {
-      const block = status.type === "in-block" ? this.machine.block(status.block) : null;
+    return super.txStatus(hashes).map((status) => {
+      const block = status.type === "in-block" ? super.block(status.block) : null;
       return block && block.header.slot <= this.#lastStoredSlot ? { type: "unknown" } : status;
     });
   }
@@ -95,14 +94,14 @@ export class LagsChannelTips extends ReadsItsChain<MisbehaviourOf<"lag-channel-t
       const last = txs.flatMap(({ tx }) => tx.ops).findLast((op) => op.channel === channel);
       if (last) return last.parent;
     }
-    return this.machine.channelTip(channel);
+    return super.channelTip(channel);
   }
 }
 
 /** A node that gives the status `unknown` for the transactions in its mempool. */
 export class HidesPending extends Disguise<MisbehaviourOf<"hide-pending">> {
   override txStatus(hashes: readonly TxHash[]): readonly TxStatus[] {
-    const statuses = this.machine.txStatus(hashes);
+    const statuses = super.txStatus(hashes);
     return statuses.map((status) => (this.active && status.type === "pending" ? { type: "unknown" } : status));
   }
 }
@@ -111,21 +110,21 @@ export class HidesPending extends Disguise<MisbehaviourOf<"hide-pending">> {
 export class FailsStatuses extends Disguise<MisbehaviourOf<"fail-statuses">> {
   override txStatus(hashes: readonly TxHash[]): readonly TxStatus[] {
     if (this.active) throw new Error("the index of transactions is closed");
-    return this.machine.txStatus(hashes);
+    return super.txStatus(hashes);
   }
 }
 
 /** A node that answers each request for a balance with an error, as if its wallet couldn't find the ledger. */
 export class FailsBalances extends Disguise<MisbehaviourOf<"fail-balances">> {
   override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
-    return this.active ? null : this.machine.balance(pk, tip);
+    return this.active ? null : super.balance(pk, tip);
   }
 }
 
 /** A node that counts one more transaction than its mempool has. */
 export class MiscountsPending extends Disguise<MisbehaviourOf<"miscount-pending">> {
   override mempoolMetrics() {
-    const metrics = this.machine.mempoolMetrics();
+    const metrics = super.mempoolMetrics();
     return this.active ? { ...metrics, pendingItems: metrics.pendingItems + 1 } : metrics;
   }
 }
@@ -133,22 +132,19 @@ export class MiscountsPending extends Disguise<MisbehaviourOf<"miscount-pending"
 /** A node that answers from the ledger of its tip, whichever block is asked for. */
 export class IgnoresNamedBlock extends Disguise<MisbehaviourOf<"ignore-named-block">> {
   override notes(pk: NotePublicKey, tip?: HeaderId): ReadonlyMap<NoteId, bigint> | null {
-    return this.machine.notes(pk, this.#heeded(tip));
+    return super.notes(pk, this.#heeded(tip));
   }
 
   override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
-    return this.machine.balance(pk, this.#heeded(tip));
+    return super.balance(pk, this.#heeded(tip));
   }
 
   #heeded(tip: HeaderId | undefined): HeaderId | undefined {
     const { slots } = this.settings;
-    const age = this.machine.info().slot - ((tip && this.machine.block(tip)?.header.slot) || 0);
+    const age = super.info().slot - ((tip && super.block(tip)?.header.slot) || 0);
     return this.active && (slots === undefined || age >= slots) ? undefined : tip;
   }
 }
-
-/** A node that needs no overrides, because its ledger rules do all the work. */
-export class HasOtherRules extends Disguise<Misbehaviour> {}
 
 /** Ledger rules under which each payment also raises the first leader note by 1. */
 export const MINTING: LedgerRules = {

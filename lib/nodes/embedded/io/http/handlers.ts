@@ -1,15 +1,43 @@
 import { sumBy } from "../../../../core/statistics/sum.ts";
+import type { LinkConditions } from "../../../../model/chain/http/link-conditions.ts";
 import { HttpRefusal, refuse } from "../../../../model/chain/http/refusal.ts";
 import { ROUTES } from "../../../../model/chain/http/routes.ts";
-import type { BlobId } from "../../../../model/chain/types.ts";
+import type { AppliedBlock, BlobId, NotePublicKey } from "../../../../model/chain/types.ts";
 import { type MetricFamily, renderExposition } from "../../../../model/telemetry/exposition.ts";
+import type { Machine } from "../../machine/machine.ts";
+import type { BlockStream, FinalBlock } from "../block-stream.ts";
+import type { NodeConfig } from "../config.ts";
+import type { DaTraffic } from "../da-traffic.ts";
+import type { MachineLoop } from "../machine-loop.ts";
+import type { ConnectionCounts } from "../transport/transport.ts";
 import type { Handlers } from "./dispatch.ts";
-import type { NodeParts } from "./node-parts.ts";
 import { nodeWallet } from "./node-wallet.ts";
+
+/** The parts of the node that the API's handlers use. */
+export interface NodeParts {
+  readonly config: NodeConfig;
+  /** The owners of the genesis notes. The node only reports balances for these keys and its own wallets. */
+  readonly knownKeys: ReadonlySet<NotePublicKey>;
+  readonly machine: Machine;
+  readonly loop: Pick<MachineLoop, "handle" | "submit" | "disperse">;
+  readonly finalBlocks: BlockStream<FinalBlock>;
+  readonly appliedBlocks: BlockStream<AppliedBlock>;
+  readonly da: DaTraffic;
+  connections(): ConnectionCounts & { readonly directions: ReadonlyMap<string, "inbound" | "outbound"> };
+  /** Adds the peer as a neighbour. Returns true if that peer is already connected. */
+  dial(peer: string): boolean;
+  roundTrips(timeoutMs: number): Promise<Readonly<Record<string, number | null>>>;
+  links(): Readonly<Record<string, LinkConditions>>;
+  setLinks(links: Readonly<Record<string, LinkConditions>>): void;
+  clockOffset(): number;
+  setClockOffset(ms: number): void;
+  /** The number of responses so far, by HTTP status. */
+  readonly answered: ReadonlyMap<number, number>;
+}
 
 export function createHandlers(node: NodeParts): Handlers {
   const { machine, loop, da, config } = node;
-  const wallet = nodeWallet(node);
+  const wallet = nodeWallet(config, machine, loop);
   const commitments = ({ blob }: { readonly blob: BlobId }) => machine.shares(blob)[0]?.commitments ?? null;
   const checkKnown = (peer: string) => {
     if (config.peers.nodes.some((known) => known.name === peer)) return;

@@ -5,13 +5,15 @@ import type { ROUTES } from "../../../../model/chain/http/routes.ts";
 import { txHash } from "../../../../model/chain/suite.ts";
 import type { NoteId, NotePublicKey, TxHash } from "../../../../model/chain/types.ts";
 import { signTransfer, walletOf, walletSecret } from "../../../../model/chain/wallet.ts";
+import type { Machine } from "../../machine/machine.ts";
 import { walletNamed } from "../../named-keys.ts";
-import type { NodeParts } from "./node-parts.ts";
+import type { NodeConfig } from "../config.ts";
+import type { MachineLoop } from "../machine-loop.ts";
 
 /** Signs payments for clients that can't, as the real node's wallet does. Returns null if the node has no wallets. */
-export function nodeWallet({ config, loop, machine }: NodeParts) {
-  if (!config.wallets) return null;
-  const { seed, count, names } = config.wallets;
+export function nodeWallet({ wallets }: NodeConfig, machine: Machine, loop: Pick<MachineLoop, "submit">) {
+  if (!wallets) return null;
+  const { seed, count, names } = wallets;
   const derive = () => {
     const numbered = Array.from({ length: count }, (_, index) => walletOf(walletSecret(seed, index)));
     return new Map([...numbered, ...names.map((name) => walletNamed(seed, name))].map((wallet) => [wallet.pk, wallet]));

@@ -13,7 +13,7 @@ import type { Block, Header, ProofOfLeadership } from "../../../../../lib/model/
 import { verifyTx } from "../../../../../lib/model/chain/verify-tx.ts";
 import { vrfEvaluate, vrfVerify } from "../../../../../lib/model/chain/vrf.ts";
 import { signSelfTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "../../../../unit/nodes/embedded/machine/support/blocks.ts";
 import {
@@ -93,7 +93,7 @@ test("a node refuses a leader key of small order, regardless of its proof", () =
 test("a node rejects a block with an invalid slot and keeps running", () => {
   for (const bad of [0, -1, -0, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53, Number.MAX_SAFE_INTEGER]) {
     const block: Block = { ...good, header: { ...good.header, slot: bad } };
-    const machine = createMachine({ ...fixture.config(winner), neighbours: ["peer"] }, null, slotTime(slot));
+    const machine = new Machine({ ...fixture.config(winner), neighbours: ["peer"] }, null, slotTime(slot));
     machine.start(slotTime(slot));
     machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(slot));
     assert.equal(machine.block(block.id), null, `slot ${bad}`);

@@ -5,10 +5,9 @@ import { headerId, messageId } from "../../../../../lib/model/chain/suite.ts";
 import { type DaParams, type Op, type SignedTx, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
 import { channelSigner, signTx } from "../../../../../lib/model/chain/wallet.ts";
 import { genesisState } from "../../../../../lib/nodes/embedded/machine/chain-state.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import { Mempool } from "../../../../../lib/nodes/embedded/machine/mempool.ts";
-import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/shared-memo.ts";
-import { Verifier } from "../../../../../lib/nodes/embedded/machine/verifier.ts";
+import { createSharedMemo, Verifier } from "../../../../../lib/nodes/embedded/machine/verifier.ts";
 import { SLOW } from "../../../../support/marks.ts";
 import { Forge } from "../../../../unit/nodes/embedded/machine/support/blocks.ts";
 import { CONSENSUS, createFixture, slotTime } from "../../../../unit/nodes/embedded/machine/support/network.ts";
@@ -92,7 +91,7 @@ test("holding a block with thousands of missing blobs doesn't take quadratic tim
   const block = new Forge(fixture).block(leader, 1, fixture.genesis.id, txs);
   // Evict these signatures from the cache of recent ones, so that verifying them takes as long as on a real network.
   for (let i = 0; i < 2_000; i++) signer.sign(bytesOf(i));
-  const machine = createMachine({ ...fixture.config(victim), neighbours: ["peer"] }, null, slotTime(5));
+  const machine = new Machine({ ...fixture.config(victim), neighbours: ["peer"] }, null, slotTime(5));
   machine.start(slotTime(5));
   const took = timed(() =>
     machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(5)),
@@ -124,7 +123,7 @@ test("a flood of signed blocks with unknown parents can't exceed the orphan limi
   const [victim, name] = fixture.names as [string, string];
   const forge = new Forge(fixture);
   const { header } = forge.block(name, 1);
-  const machine = createMachine({ ...fixture.config(victim), neighbours: ["mallory", "peer"] }, null, slotTime(5));
+  const machine = new Machine({ ...fixture.config(victim), neighbours: ["mallory", "peer"] }, null, slotTime(5));
   machine.start(slotTime(5));
   for (const peer of ["mallory", "peer"]) machine.handle({ type: "connected", peer }, slotTime(5));
   let requests = 0;

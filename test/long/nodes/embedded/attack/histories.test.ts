@@ -7,8 +7,8 @@ import { type Random, randomStream } from "../../../../../lib/core/random.ts";
 import { VirtualDisk } from "../../../../../lib/deployers/simulation/virtual-disk.ts";
 import type { Block, ConsensusParams, HeaderId } from "../../../../../lib/model/chain/types.ts";
 import { Store } from "../../../../../lib/nodes/embedded/io/store.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
-import type { Machine, Message, Output } from "../../../../../lib/nodes/embedded/machine/types.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import type { Message, Output } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { Forge } from "../../../../unit/nodes/embedded/machine/support/blocks.ts";
 import { createFixture, type Fixture, slotTime } from "../../../../unit/nodes/embedded/machine/support/network.ts";
 
@@ -61,7 +61,7 @@ class Subject {
 
   #boot(again: boolean): Machine {
     const config = { ...this.#fixture.config("validator-0"), neighbours: ["peer"] };
-    const machine = createMachine(config, again ? this.#disk.read() : null, NOW, this.#fixture.memo);
+    const machine = new Machine(config, again ? this.#disk.read() : null, NOW, this.#fixture.memo);
     machine.start(NOW);
     return machine;
   }
@@ -134,7 +134,7 @@ for (const tieBreak of ["smaller-id", "first-seen"] as const) {
 
 test("a node ignores a long branch that forks below the LIB, and stops fetching it", () => {
   const { fixture, forge } = fixtureOf("smaller-id");
-  const machine = createMachine({ ...fixture.config("validator-0"), neighbours: ["mallory"] }, null, NOW, fixture.memo);
+  const machine = new Machine({ ...fixture.config("validator-0"), neighbours: ["mallory"] }, null, NOW, fixture.memo);
   machine.start(NOW);
   const grow = (name: string, from: readonly Block[], length: number) => {
     const chain = [...from];
@@ -174,7 +174,7 @@ test("a node restarted after any write recovers its previous state", () => {
     const config = { ...fixture.config(owner.name), neighbours: ["peer"] };
     const path = join(folder, "state.sqlite");
     let store = Store.open(path, owner);
-    let machine = createMachine(config, null, NOW, fixture.memo);
+    let machine = new Machine(config, null, NOW, fixture.memo);
     machine.start(NOW);
     for (const [i, block] of order.entries()) {
       const message: Message = { type: "block", block };
@@ -185,7 +185,7 @@ test("a node restarted after any write recovers its previous state", () => {
       const { tip, lib, height } = machine.info();
       store.close();
       store = Store.open(path, owner);
-      machine = createMachine(config, store.snapshot(), NOW, fixture.memo);
+      machine = new Machine(config, store.snapshot(), NOW, fixture.memo);
       machine.start(NOW);
       const restored = machine.info();
       assert.deepEqual([restored.tip, restored.lib, restored.height], [tip, lib, height]);

@@ -9,8 +9,8 @@ import { signBlobOp, signInscription, signTransfer, walletOf } from "../../../..
 import { readMessage, writeMessage } from "../../../../../lib/nodes/embedded/io/message-codec.ts";
 import { FrameReader, writeFrame } from "../../../../../lib/nodes/embedded/io/transport/framing.ts";
 import { MAX_QUEUED } from "../../../../../lib/nodes/embedded/io/transport/peer-connection.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
-import type { Machine, Message } from "../../../../../lib/nodes/embedded/machine/types.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import type { Message } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { Forge } from "../../../../unit/nodes/embedded/machine/support/blocks.ts";
 import { createFixture, slotTime } from "../../../../unit/nodes/embedded/machine/support/network.ts";
 
@@ -18,7 +18,7 @@ const fixture = createFixture({ nodes: 1, consensus: { f: 1 } });
 const [NAME] = fixture.names as [string];
 
 function lonely(): Machine {
-  const machine = createMachine(fixture.config(NAME), null, 0);
+  const machine = new Machine(fixture.config(NAME), null, 0);
   machine.start(0);
   return machine;
 }

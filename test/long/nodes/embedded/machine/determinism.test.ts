@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import test from "node:test";
 import { randomStream } from "../../../../../lib/core/random.ts";
 import { ZERO_ID } from "../../../../../lib/model/chain/types.ts";
-import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/shared-memo.ts";
+import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/verifier.ts";
 import {
   createFixture,
   createNetwork,

@@ -7,7 +7,7 @@ import { type DaParams, type Share, ZERO_ID } from "../../../../../lib/model/cha
 import { signBlobOp, signInscription, signSelfTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
 import { readMessage, writeMessage } from "../../../../../lib/nodes/embedded/io/message-codec.ts";
 import type { Frame } from "../../../../../lib/nodes/embedded/io/transport/framing.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Message } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "../machine/support/blocks.ts";
@@ -49,12 +49,7 @@ const CORPUS: readonly Message[] = [
 test("random bytes from a peer never crash the decoder or the state machine", () => {
   const random = randomStream("fuzz");
   const frames = CORPUS.map(writeMessage);
-  const machine = createMachine(
-    { ...fixture.config(VICTIM), neighbours: ["mallory"] },
-    null,
-    slotTime(3),
-    fixture.memo,
-  );
+  const machine = new Machine({ ...fixture.config(VICTIM), neighbours: ["mallory"] }, null, slotTime(3), fixture.memo);
   machine.start(slotTime(3));
   machine.handle({ type: "connected", peer: "mallory" }, slotTime(3));
   let read = 0;

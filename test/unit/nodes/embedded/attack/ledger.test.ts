@@ -19,7 +19,7 @@ import {
   signTx,
   type Wallet,
 } from "../../../../../lib/model/chain/wallet.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import { network, WALLET_VALUE } from "../../../model/chain/fixture.ts";
 import { Forge } from "../machine/support/blocks.ts";
 import { createFixture, slotTime } from "../machine/support/network.ts";
@@ -142,7 +142,7 @@ test("the ledger rejects an empty transaction, because it could be replayed inde
   const fixture = createFixture({ nodes: 1, consensus: { f: 1 } });
   const [name] = fixture.names as [string];
   const block = new Forge(fixture).block(name, 1, fixture.genesis.id, [priced({}), priced({})]);
-  const machine = createMachine(fixture.config(name), null, slotTime(1));
+  const machine = new Machine(fixture.config(name), null, slotTime(1));
   machine.start(slotTime(1));
   machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(1));
   assert.equal(machine.block(block.id), null);
@@ -167,7 +167,7 @@ test("the ledger rejects an operation with an integer too large for JSON, becaus
   for (const change of [{ session: 2n ** 53n }, { blobSize: 2n ** 53n }, { blobSize: 0n, storageGasPrice: U64_MAX }]) {
     const tx = priced({ ops: [{ ...op, ...change }] });
     const block = new Forge(fixture).block(name, 1, fixture.genesis.id, [tx]);
-    const machine = createMachine(fixture.config(name), null, slotTime(1));
+    const machine = new Machine(fixture.config(name), null, slotTime(1));
     machine.start(slotTime(1));
     const { outputs } = machine.handle({ type: "message", from: "peer", message: { type: "tx", tx } }, slotTime(1));
     assert.equal(machine.mempoolMetrics().pendingItems, 0, JSON.stringify(outputs));

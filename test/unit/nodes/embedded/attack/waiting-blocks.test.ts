@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { Block, SignedTx } from "../../../../../lib/model/chain/types.ts";
 import { signSelfTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
-import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/shared-memo.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/verifier.ts";
 import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "../machine/support/blocks.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
@@ -60,7 +60,7 @@ test("a node accepts the genuine version of an early block after a forged one", 
 test("the shared cache of ledger states is keyed by a block's content, not just its id", () => {
   const memo = createSharedMemo();
   const see = (name: string, blocks: readonly Block[]) => {
-    const machine = createMachine({ ...fixture.config(name), neighbours: ["mallory"] }, null, slotTime(5), memo);
+    const machine = new Machine({ ...fixture.config(name), neighbours: ["mallory"] }, null, slotTime(5), memo);
     machine.start(slotTime(5));
     for (const block of blocks)
       machine.handle({ type: "message", from: "mallory", message: { type: "block", block } }, slotTime(5));

@@ -4,7 +4,7 @@ import type { VirtualNetwork } from "../../../../../lib/deployers/simulation/vir
 import { encodeBlob, recoverBlob } from "../../../../../lib/model/chain/blob.ts";
 import { type DaParams, type Share, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
 import { blobMessageId, signBlobOp } from "../../../../../lib/model/chain/wallet.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Dispersed, Output } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { CONSENSUS, createFixture, createNetwork, slotTime } from "./support/network.ts";
 
@@ -141,7 +141,7 @@ test("a node detects a share with a flipped byte and asks another holder", () =>
   const da: DaParams = { shares: 1, needed: 1, members, samples: 1 };
   const { blob, shares } = encodeBlob(DATA, 1, 1);
   const [share] = shares as [Share];
-  const machine = createMachine({ ...createFixture({ nodes: 1, da }).config("validator-0") }, null, 0);
+  const machine = new Machine({ ...createFixture({ nodes: 1, da }).config("validator-0") }, null, 0);
   machine.start(0);
   const asked = (outputs: readonly Output[]) =>
     outputs.flatMap((output) =>
@@ -169,7 +169,7 @@ test("a node keeps and acknowledges only valid shares of its own subnetworks", (
   const [share] = encodeBlob(DATA, DA.shares, DA.needed).shares as [Share];
   const other = encodeBlob(DATA, 3, DA.needed).shares[0] as Share;
   const acks = (name: string, given: Share) => {
-    const machine = createMachine(fixture.config(name), null, 0);
+    const machine = new Machine(fixture.config(name), null, 0);
     machine.start(0);
     const { outputs } = machine.handle(
       { type: "message", from: EXECUTOR, message: { type: "share", share: given } },

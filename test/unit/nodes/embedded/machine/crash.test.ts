@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { randomStream } from "../../../../../lib/core/random.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
 import type { Output, PersistRecord } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { FinalityWatch } from "./support/finality.ts";
 import { CONSENSUS, createFixture, createNetwork, slotTime } from "./support/network.ts";
@@ -70,7 +70,7 @@ for (const { written, blocks, why } of BLOCKS_BY_CUT) {
 
 test("a paused node doesn't propose for the slots it missed", () => {
   const fixture = createFixture({ nodes: 1, consensus: { f: 1 } });
-  const machine = createMachine(fixture.config(fixture.names[0] as string), null, 0);
+  const machine = new Machine(fixture.config(fixture.names[0] as string), null, 0);
   machine.start(0);
   const slotsOf = (outputs: readonly Output[]) =>
     outputs.flatMap((output) =>
@@ -83,7 +83,7 @@ test("a paused node doesn't propose for the slots it missed", () => {
 
 test("a node persists a proposal before sending the block", () => {
   const fixture = createFixture({ nodes: 2, consensus: { f: 1 } });
-  const machine = createMachine(fixture.config(fixture.names[0] as string), null, 0);
+  const machine = new Machine(fixture.config(fixture.names[0] as string), null, 0);
   machine.start(0);
   machine.handle({ type: "connected", peer: fixture.names[1] as string }, 0);
   const now = slotTime(1) + CONSENSUS.slotMs;

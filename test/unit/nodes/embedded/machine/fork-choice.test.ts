@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import type { Block, ConsensusParams } from "../../../../../lib/model/chain/types.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
-import type { Machine, Message, Output, Step } from "../../../../../lib/nodes/embedded/machine/types.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import type { Message, Output, Step } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { Forge } from "./support/blocks.ts";
 import { createFixture, type Fixture, slotTime } from "./support/network.ts";
 
@@ -17,7 +17,7 @@ function fixtureOf(tieBreak: ConsensusParams["tieBreak"]): { fixture: Fixture; f
 
 /** Creates a machine in slot 30 that hasn't proposed. */
 function observer(fixture: Fixture): Machine {
-  const machine = createMachine({ ...fixture.config("validator-0"), neighbours: ["peer", "other"] }, null, NOW);
+  const machine = new Machine({ ...fixture.config("validator-0"), neighbours: ["peer", "other"] }, null, NOW);
   machine.start(NOW);
   return machine;
 }

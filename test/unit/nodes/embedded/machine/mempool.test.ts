@@ -10,8 +10,8 @@ import {
   signTransfer,
   type Wallet,
 } from "../../../../../lib/model/chain/wallet.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
-import type { Machine, Refusal } from "../../../../../lib/nodes/embedded/machine/types.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import type { Refusal } from "../../../../../lib/nodes/embedded/machine/types.ts";
 import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "./support/network.ts";
 
@@ -25,7 +25,7 @@ class Lonely {
     consensus: { f: 1, k: 3 },
     da: { samples: 1, members: [["absent"]] },
   });
-  readonly machine: Machine = createMachine(this.fixture.config("validator-0"), null, 0);
+  readonly machine: Machine = new Machine(this.fixture.config("validator-0"), null, 0);
   #slot = 0;
   #call = 0;
 

@@ -5,10 +5,8 @@ import { electorateOf, proveLeadership } from "../../../../../lib/model/chain/le
 import { blockRoot, headerId, notePk } from "../../../../../lib/model/chain/suite.ts";
 import { type Block, type Header, type SignedTx, ZERO_ID } from "../../../../../lib/model/chain/types.ts";
 import { signInscription, signSelfTransfer, signTransfer, type Wallet } from "../../../../../lib/model/chain/wallet.ts";
-import { LEDGER_RULES } from "../../../../../lib/nodes/embedded/machine/ledger-rules.ts";
-import { createMachine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
-import { createSharedMemo } from "../../../../../lib/nodes/embedded/machine/shared-memo.ts";
-import type { Machine } from "../../../../../lib/nodes/embedded/machine/types.ts";
+import { Machine } from "../../../../../lib/nodes/embedded/machine/machine.ts";
+import { createSharedMemo, LEDGER_RULES } from "../../../../../lib/nodes/embedded/machine/verifier.ts";
 import { genesisNoteOf } from "../../../../support/genesis-note.ts";
 import { Forge } from "./support/blocks.ts";
 import { createFixture, slotTime, WALLET_VALUE } from "./support/network.ts";
@@ -25,7 +23,7 @@ function verdicts(block: Block, before: readonly Block[] = []): { accepted: bool
   const logs: string[] = [];
   const accepted = fixture.names.map((name) => {
     const now = slotTime(Math.max(...[...before, block].map(({ header }) => header.slot)));
-    const machine: Machine = createMachine({ ...fixture.config(name), neighbours: ["peer"] }, null, now);
+    const machine: Machine = new Machine({ ...fixture.config(name), neighbours: ["peer"] }, null, now);
     machine.start(now);
     for (const one of [...before, block]) {
       const { outputs } = machine.handle(
@@ -99,7 +97,7 @@ test("a node refuses a block far ahead of the clock and holds one slightly ahead
   const { name: leader, slot: due } = forge.winner(20);
   const block = forge.block(leader, due);
   const show = (now: number) => {
-    const machine = createMachine({ ...fixture.config(name), neighbours: ["peer"] }, null, now);
+    const machine = new Machine({ ...fixture.config(name), neighbours: ["peer"] }, null, now);
     machine.start(now);
     machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, now);
     return machine;
@@ -171,14 +169,14 @@ test("a node accepts a block after a copy with the same id but invalid signature
 test("a node verifies a faulty leader's block even if both share a cache of results", () => {
   const memo = createSharedMemo();
   const twice = { ...LEDGER_RULES, arrange: (txs: readonly SignedTx[]) => [...txs, ...txs] };
-  const maker = createMachine({ ...fixture.config(winner), neighbours: [] }, null, 0, memo, twice);
+  const maker = new Machine({ ...fixture.config(winner), neighbours: [] }, null, 0, memo, twice);
   maker.start(0);
   maker.handle({ type: "submit", call: 0, tx: signSelfTransfer(alice, aliceNote, WALLET_VALUE) }, 0);
   const now = slotTime(slot);
   maker.handle({ type: "tick" }, now);
   const block = maker.block(maker.info().tip);
   assert.equal(block?.txs.length, 2);
-  const other = createMachine({ ...fixture.config(winner), neighbours: ["peer"] }, null, now, memo);
+  const other = new Machine({ ...fixture.config(winner), neighbours: ["peer"] }, null, now, memo);
   other.start(now);
   other.handle({ type: "message", from: "peer", message: { type: "block", block } }, now);
   assert.equal(other.block(block.id), null);

@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
-import { createMachine } from "../../../../../../lib/nodes/embedded/machine/machine.ts";
-import { createSharedMemo, type SharedMemo } from "../../../../../../lib/nodes/embedded/machine/shared-memo.ts";
-import type {
-  Input,
-  Machine,
-  Message,
-  Output,
-  PersistRecord,
-} from "../../../../../../lib/nodes/embedded/machine/types.ts";
+import { Machine } from "../../../../../../lib/nodes/embedded/machine/machine.ts";
+import type { Input, Message, Output, PersistRecord } from "../../../../../../lib/nodes/embedded/machine/types.ts";
+import { createSharedMemo, type SharedMemo } from "../../../../../../lib/nodes/embedded/machine/verifier.ts";
 import type { Fixture } from "../../machine/support/network.ts";
 
 /** If a network that should go quiet sends more messages than this, it is in a message storm. */
@@ -62,7 +56,7 @@ export class Mesh {
   /** Starts a node and connects it with the attackers first, then with all running nodes. */
   join(name: string): void {
     const neighbours = [...this.#attackers, ...this.#fixture.names].filter((other) => other !== name);
-    const machine = createMachine(
+    const machine = new Machine(
       { ...this.#fixture.config(name), neighbours },
       null,
       this.#now,

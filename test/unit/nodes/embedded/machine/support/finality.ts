@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { VirtualNetwork } from "../../../../../../lib/deployers/simulation/virtual-network.ts";
 import type { HeaderId } from "../../../../../../lib/model/chain/types.ts";
 import { type Divergence, findDivergence } from "../../../../../../lib/model/evidence/folds/finality.ts";
-import type { Machine } from "../../../../../../lib/nodes/embedded/machine/types.ts";
+import type { Machine } from "../../../../../../lib/nodes/embedded/machine/machine.ts";
 
 /**
  * Watches each node's final chain across restarts. Asserts that it never reverts and that the total value stays the

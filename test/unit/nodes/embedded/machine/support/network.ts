@@ -7,8 +7,8 @@ import { buildGenesis } from "../../../../../../lib/model/chain/genesis.ts";
 import { signerOf } from "../../../../../../lib/model/chain/keys.ts";
 import type { ConsensusParams, DaParams, Genesis } from "../../../../../../lib/model/chain/types.ts";
 import { leaderSecret, type Wallet, walletOf, walletSecret } from "../../../../../../lib/model/chain/wallet.ts";
-import { createSharedMemo, type SharedMemo } from "../../../../../../lib/nodes/embedded/machine/shared-memo.ts";
 import type { MachineConfig, Output } from "../../../../../../lib/nodes/embedded/machine/types.ts";
+import { createSharedMemo, type SharedMemo } from "../../../../../../lib/nodes/embedded/machine/verifier.ts";
 
 // Wait for the fast hash to compile. Synchronous tests would otherwise use the slow hash throughout.
 await fastBlake2b;
