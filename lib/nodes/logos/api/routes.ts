@@ -11,33 +11,25 @@ const tipSchema = v.object({ lib: hex32Schema, tip: hex32Schema, slot: u64Schema
 const stateSchema = v.picklist(["Online", "Bootstrapping"]);
 const startedSchema = v.object({ Started: stateSchema });
 
-/** Reads the two older forms of a node's state, and the phase, which newer releases report beside the state. */
+/** Reads the form that release 0.2.0 gives a node's state, and the phase, which newer releases report beside the state. */
 function readMode(mode: unknown, phase: unknown): ChainInfo["mode"] {
-  if (v.is(stateSchema, mode)) return mode;
   if (v.is(startedSchema, mode)) return mode.Started;
   if (mode === "AwaitingStart" || phase === "AwaitingGenesisTime") return "Bootstrapping";
   if (phase === "ProlongedBootstrapPeriod") return "Bootstrapping";
   return phase === "Following" ? "Online" : "Unknown";
 }
 
-/** Different releases report the chain's state in three different formats. */
-const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.union([
-  v.pipe(
-    v.object({
-      cryptarchia_info: v.object({ ...tipSchema.entries, state: v.optional(stateSchema) }),
-      mode: v.optional(v.unknown()),
-      phase: v.optional(v.unknown()),
-    }),
-    v.transform(({ cryptarchia_info: { state, ...tip }, mode, phase }) => ({
-      ...tip,
-      mode: state ?? readMode(mode, phase),
-    })),
-  ),
-  v.pipe(
-    v.object({ ...tipSchema.entries, mode: v.string() }),
-    v.transform(({ mode, ...tip }) => ({ ...tip, mode: readMode(mode, undefined) })),
-  ),
-]);
+const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.pipe(
+  v.object({
+    cryptarchia_info: v.object({ ...tipSchema.entries, state: v.optional(stateSchema) }),
+    mode: v.optional(v.unknown()),
+    phase: v.optional(v.unknown()),
+  }),
+  v.transform(({ cryptarchia_info: { state, ...tip }, mode, phase }) => ({
+    ...tip,
+    mode: state ?? readMode(mode, phase),
+  })),
+);
 
 /** The fields that no check reads are optional, so that a build without them can still be tested. */
 const networkSchema = v.object({

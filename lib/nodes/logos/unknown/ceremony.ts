@@ -18,8 +18,7 @@ import type { NodeDialect } from "../dialect.ts";
 import type { ChainFiles, ChainSource } from "../files/definition.ts";
 import { nodeFiles } from "../files/files.ts";
 import { NODE_DIALECTS } from "../generations/releases.ts";
-import type { KeyedNode } from "../keys.ts";
-import { type KeyRule, nodeKeys } from "../keys.ts";
+import { type KeyedNode, type KeyRule, nodeKeys } from "../keys.ts";
 import { keyedNodes, notesOf } from "../network.ts";
 import { type Checkout, keyRuleOf, TOOL } from "./checkout.ts";
 import { parseYaml, patched, readText, writeYaml } from "./document.ts";
@@ -122,9 +121,6 @@ function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedN
     "stake-holders": holders,
     providers: providers.map((node) => merge(sample, declarationOf(node))),
     ...Object.fromEntries(faucets),
-    ...("stake-keys" in samples && {
-      "stake-keys": Object.fromEntries(providers.map(({ keys }) => [keys.blend.public, keys.blend.secret])),
-    }),
   };
 }
 

@@ -75,7 +75,7 @@ export function unknownBuildValidationErrors(plan: Plan, { deployment }: ChainFi
     ...partIf(plan.chain?.blend, "chain.blend", "Blend"),
   ];
   const known = "run a known release with --node-bin alone";
-  const unset = SETTING_KEYS.filter(({ keys }) => !keys.some((key) => deployment.includes(key))).flatMap(({ name }) =>
+  const unset = SETTING_KEYS.filter(({ key }) => !deployment.includes(key)).flatMap(({ name }) =>
     partIf(plan.chain?.settings?.[name] !== undefined, "chain.settings", name),
   );
   const snapshot = partIf(plan.snapshot, "snapshot", "a snapshot");

@@ -7,14 +7,10 @@ import { firstReward, rewardSettings } from "../mining.ts";
 import { LEARNING_RATE } from "../protocol.ts";
 import { valueAt, withValues } from "./document.ts";
 
-/** The configuration keys that different builds use for each chain setting. */
+/** The configuration key of each chain setting. */
 export const SETTING_KEYS = [
-  { name: "learningRate", usual: LEARNING_RATE, keys: ["learning_rate"] },
-  {
-    name: "uncleWindow",
-    usual: UNCLE_WINDOW,
-    keys: ["uncle_reference_window_in_block", "window_absorption_parameter"],
-  },
+  { name: "learningRate", usual: LEARNING_RATE, key: "learning_rate" },
+  { name: "uncleWindow", usual: UNCLE_WINDOW, key: "uncle_reference_window_in_block" },
 ] as const;
 
 /**
@@ -43,9 +39,7 @@ export function fillTemplate(template: Json, plan: NetworkPlan, path: string): J
       hint: "If an option of chainWith sets the key, remove that option. Or pass finished files with --node-files.",
     });
   }
-  const settings = SETTING_KEYS.flatMap(({ name, usual, keys }) =>
-    keys.map((key) => [key, chain.settings?.[name] ?? usual] as const),
-  );
+  const settings = SETTING_KEYS.map(({ name, usual, key }) => [key, chain.settings?.[name] ?? usual] as const);
   return withValues(template, {
     ...epoch,
     minimum_network_size: NO_BLEND.minProviders,

@@ -41,8 +41,6 @@ const ANSWER = { ...TIP, lib_slot: 202 };
 
 test("the logos client parses the chain info format of every release", async (t) => {
   const forms: [json: unknown, mode: string][] = [
-    [{ ...ANSWER, mode: "Online" }, "Online"],
-    [{ ...ANSWER, mode: "Bootstrapping" }, "Bootstrapping"],
     [{ cryptarchia_info: ANSWER, mode: { Started: "Online" } }, "Online"],
     [{ cryptarchia_info: ANSWER, mode: { Started: "Bootstrapping" } }, "Bootstrapping"],
     [{ cryptarchia_info: ANSWER, mode: "AwaitingStart" }, "Bootstrapping"],
