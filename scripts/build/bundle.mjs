@@ -78,7 +78,6 @@ const LAZY_MODULES = {
   "nomos-files": "lib/nodes/nomos/files.ts",
   "nomos-keys": "lib/nodes/nomos/keys.ts",
   "nomos-network": "lib/nodes/nomos/network.ts",
-  "nomos-patches": "lib/nodes/nomos/patches.ts",
   "nomos-program": "lib/nodes/nomos/program.ts",
   "nomos-proof": "lib/nodes/nomos/proof.ts",
   "nomos-transaction": "lib/nodes/nomos/transaction.ts",

@@ -1,8 +1,7 @@
 import { Agent, type Dispatcher, EnvHttpProxyAgent, fetch as fetchBy } from "undici";
 import { CodedError } from "../../core/errors.ts";
+import type { Variables } from "../../core/secret-variables.ts";
 import { isInRange } from "../../host/machine/address-range.ts";
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /** These hosts bypass the proxy, which would resolve them to its own machine. */
 const LOOPBACK = ["localhost", "127.0.0.1", "::1"];
@@ -11,7 +10,7 @@ const LOOPBACK = ["localhost", "127.0.0.1", "::1"];
  * Creates a `fetch` that uses the proxies in HTTP_PROXY, HTTPS_PROXY and ALL_PROXY, except for the hosts and address
  * ranges in NO_PROXY. As in curl, lower-case names take precedence.
  */
-export function proxiedFetch(env: Environment): typeof fetch {
+export function proxiedFetch(env: Variables): typeof fetch {
   let dispatcher: Dispatcher | undefined;
   const fetchIt = async (...[input, init]: Parameters<typeof fetchBy>) => {
     dispatcher ??= dispatcherFor(env);
@@ -21,7 +20,7 @@ export function proxiedFetch(env: Environment): typeof fetch {
   return fetchIt as unknown as typeof fetch;
 }
 
-function dispatcherFor(env: Environment): Dispatcher {
+function dispatcherFor(env: Variables): Dispatcher {
   const exempt = [...LOOPBACK, ...valueOf(env, "NO_PROXY").split(/[\s,]+/)];
   const proxied = new EnvHttpProxyAgent({
     // An empty string means no proxy. With undefined, undici would fall back to process.env.
@@ -39,11 +38,11 @@ function dispatcherFor(env: Environment): Dispatcher {
   });
 }
 
-function valueOf(env: Environment, name: string): string {
+function valueOf(env: Variables, name: string): string {
   return env[name.toLowerCase()] ?? env[name] ?? "";
 }
 
-function proxyOf(env: Environment, name: string): string {
+function proxyOf(env: Variables, name: string): string {
   const written = valueOf(env, name) || valueOf(env, "ALL_PROXY");
   if (written === "") return "";
   // The scheme is optional. curl's `socks5h` means that the proxy resolves host names, which undici's proxies always

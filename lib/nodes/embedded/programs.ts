@@ -13,7 +13,7 @@ import type { Json, Plan, PlannedProgram } from "../../model/plan.ts";
 import type { ValidationError } from "../../model/validation-error.ts";
 import { isObject, merge } from "../merge.ts";
 import { askProgram } from "../real/ask-program.ts";
-import { versionOf } from "../real/program.ts";
+import { buildOf } from "../real/program.ts";
 import { NodeConfigSchema } from "./io/config.ts";
 import { checkPatch } from "./render.ts";
 
@@ -31,7 +31,7 @@ export async function findEmbedded({ name, source }: PlannedProgram): Promise<Pr
     const message = `the program ${name} is missing: ${source.name} is not an executable file`;
     throw new CodedError("NR-NODE-MISSING", message, { hint: givePath });
   }
-  const line = await versionOf(path, askProgram(path, undefined, {}), { name: "nomos-run", givePath });
+  const { version: line } = await buildOf(path, askProgram(path, undefined, {}), { name: "nomos-run", givePath });
   // Keep only the version and the build. The rest of the line names the platform and the runtime.
   const version = /^\S+( \(.*?\))?/.exec(line)?.[0] ?? line;
   return { build: { name, version, ...(await programIdentity(path)) }, executable: { path } };

@@ -1,4 +1,4 @@
-const ratio = (numerator: number, denominator: number) => ({ numerator, denominator });
+export const ratio = (numerator: number, denominator: number) => ({ numerator, denominator });
 
 /**
  * The settings that were constants before release 0.4, with the values that 0.4.0-rc.2 is known to have run with. The

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { parseEnv } from "node:util";
 import { CodedError } from "../../core/errors.ts";
 import { ifExists } from "../../host/files/paths.ts";
 
@@ -26,19 +27,10 @@ export function metaText(meta: BundleMeta): string {
     .join("");
 }
 
-/** Parses metadata written by {@link metaText} or by the Rust framework. */
-function readMeta(text: string): Partial<BundleMeta> {
-  const lines = text.split("\n").flatMap((line) => {
-    const equals = line.indexOf("=");
-    return equals > 0 ? [[line.slice(0, equals).trim(), line.slice(equals + 1).trim()] as const] : [];
-  });
-  return Object.fromEntries(lines);
-}
-
 /** Reads the metadata of an unpacked bundle. @throws CodedError NR-TASK-BUNDLE if the folder has none */
 export async function metaIn(folder: string, tar: string): Promise<Partial<BundleMeta>> {
   const text = await ifExists(readFile(join(folder, META_FILE), "utf8"));
-  if (text !== null) return readMeta(text);
+  if (text !== null) return parseEnv(text);
   throw new CodedError("NR-TASK-BUNDLE", `${tar} is not a bundle: it has no ${TAR_FOLDER}/${META_FILE}`, {
     hint: "Create one with: nomos-run task build-bundle path=CHECKOUT",
   });

@@ -6,8 +6,7 @@ import { askProgram, type Variables } from "../real/ask-program.ts";
 import { programSource } from "../real/source.ts";
 import { tracingOf } from "../real/tracing.ts";
 import { bindNomos } from "./bind.ts";
-import { nomosPatchValidationErrors } from "./patches.ts";
-import { findInstallation, missingTasks, type NomosSettings } from "./program.ts";
+import { findInstallation, missingTasks, type NomosSettings, nomosPatchValidationErrors } from "./program.ts";
 
 export function nomosSource(plan: Plan, env: Variables, path: string | undefined): ProgramSource {
   const { validatorBinary, binariesTar, testnetImage } = readEnvironment(env).values;
@@ -34,7 +33,7 @@ export async function prepareNomos(
   const askAt = (program: string) => askProgram(program, settings.image, env);
   return {
     found: installation.found,
-    validationErrors: await nomosPatchValidationErrors(plan.topology.nodes, { tracing, executableOf, askAt }),
+    validationErrors: await nomosPatchValidationErrors(plan.topology.nodes, tracing, executableOf, askAt),
     executableOf,
     bind: (binding, context) =>
       bindNomos({ plan, installation, executableOf, tracing, samplingDelayMs }, binding, context),

@@ -1,13 +1,19 @@
 import { access, constants, stat } from "node:fs/promises";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { CodedError, must, systemCode } from "../../core/errors.ts";
 import { ifExists } from "../../host/files/paths.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import type { Executable, FoundProgram } from "../../model/node/node-program.ts";
-import type { Role } from "../../model/plan.ts";
-import { askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
+import { boundNode } from "../../model/backend/binding.ts";
+import type { Executable, FoundProgram, RenderedFile } from "../../model/node/node-program.ts";
+import type { Json, PlannedNode, Role } from "../../model/plan.ts";
+import type { ValidationError } from "../../model/validation-error.ts";
+import { merge } from "../merge.ts";
+import { type AskProgram, askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
-import { refusalOf, versionOf } from "../real/program.ts";
+import { type PatchTrial, patchValidationErrors, SAMPLE_METRICS_URL } from "../real/patches.ts";
+import { buildOf, refusalOf } from "../real/program.ts";
+import type { Tracing } from "../real/tracing.ts";
+import { machineConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
 import { NO_PROOF } from "./genesis.ts";
 import { networkOf } from "./network.ts";
@@ -162,12 +168,8 @@ async function checkProgram(role: Role, path: string, image: NodeImage | undefin
   const givePath = image
     ? `Set NOMOS_TESTNET_IMAGE to an image with ${name}.`
     : `Set the path to ${name} with ${variable}.`;
-  const version = await versionOf(path, ask, { name, givePath });
-  const { plan, binding } = SAMPLE;
-  const proofs = networkOf(plan, binding).genesis.declarants.map(() => NO_PROOF);
-  const files = filesOf(plan, binding, { name: `${role}-0`, kzgFile: IN_IMAGES.kzgFile, proofs });
-  const config = files.filter((file) => file.path === CONFIG_FILE);
-  const refusal = await refusalOf(ask, [CONFIG_FILE], config);
+  const { version } = await buildOf(path, ask, { name, givePath });
+  const refusal = await refusalOf(ask, [CONFIG_FILE], sampleConfig(role));
   if (refusal === null) return version;
   if (/Unrecognized fields.*"testing_http/.test(refusal)) {
     throw new CodedError("NR-NODE-PROGRAM", `${path} was built without the Cargo feature "testing"`, {
@@ -177,4 +179,31 @@ async function checkProgram(role: Role, path: string, image: NodeImage | undefin
   throw new CodedError("NR-NODE-VERSION", `${path} (${version}) rejects the generated configuration: ${refusal}`, {
     hint: "Use a build from December 2025. Newer builds are called logos-blockchain-node.",
   });
+}
+
+const PATCH_HINT = `Correct the key or its value. A run without the patch leaves a whole example in nodes/NAME/${CONFIG_FILE}.`;
+
+/** Asks `nomos-node` and `nomos-executor` whether they accept the patches of these nodes. */
+export function nomosPatchValidationErrors(
+  nodes: readonly PlannedNode[],
+  tracing: Tracing,
+  executableOf: (node: PlannedNode) => Executable,
+  askAt: (path: string) => AskProgram,
+): Promise<readonly ValidationError[]> {
+  const trialOf = (node: PlannedNode): PatchTrial => {
+    const bound = boundNode(SAMPLE.binding, `${node.role}-0`);
+    const machine = machineConfig(bound, null, { ...tracing, metricsUrl: SAMPLE_METRICS_URL });
+    const files = (patch: Json) => sampleConfig(node.role, merge(machine, patch));
+    const { path } = executableOf(node);
+    return { program: basename(path), ask: askAt(path), args: [CONFIG_FILE], files };
+  };
+  return patchValidationErrors(nodes, trialOf, PATCH_HINT);
+}
+
+/** Renders the configuration file of a node of the sample network. */
+function sampleConfig(role: Role, patch: Json = {}): readonly RenderedFile[] {
+  const { plan, binding } = SAMPLE;
+  const proofs = networkOf(plan, binding).genesis.declarants.map(() => NO_PROOF);
+  const files = filesOf(plan, binding, { name: `${role}-0`, kzgFile: IN_IMAGES.kzgFile, proofs, patch });
+  return files.filter(({ path }) => path === CONFIG_FILE);
 }

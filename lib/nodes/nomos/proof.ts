@@ -1,8 +1,8 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as v from "valibot";
 import { CodedError } from "../../core/errors.ts";
+import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool } from "../../host/programs/ask-tool.ts";
 import { toLittleEndian } from "../../model/chain/scalars.ts";
@@ -43,18 +43,15 @@ const proofSchema = v.object({
  * @throws CodedError NR-NODE-CIRCUITS if either program fails
  */
 export async function zkSign(circuits: string, tx: TxHash, keys: readonly KeyPair[]): Promise<ZkSignature> {
-  const folder = await mkdtemp(join(tmpdir(), "nomos-run-proof-"));
-  try {
-    const secrets = keys.map(({ secret }) => String(elementFromHex(secret)));
-    const padding = Array.from({ length: KEYS - keys.length }, () => "0");
-    const input = { msg: String(elementFromHex(tx)), secret_keys: [...secrets, ...padding] };
-    await writeFile(join(folder, "input.json"), JSON.stringify(input), { mode: 0o600 });
-    await call(join(circuits, WITNESS), ["input.json", "witness"], folder);
-    await call(join(circuits, PROVER), [join(circuits, PROVING_KEY), "witness", "proof.json", "public.json"], folder);
-    return compressProof(await readFile(join(folder, "proof.json"), "utf8"));
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  using scratch = temporaryFolder("nomos-run-proof-");
+  const folder = scratch.path;
+  const secrets = keys.map(({ secret }) => String(elementFromHex(secret)));
+  const padding = Array.from({ length: KEYS - keys.length }, () => "0");
+  const input = { msg: String(elementFromHex(tx)), secret_keys: [...secrets, ...padding] };
+  await writeFile(join(folder, "input.json"), JSON.stringify(input), { mode: 0o600 });
+  await call(join(circuits, WITNESS), ["input.json", "witness"], folder);
+  await call(join(circuits, PROVER), [join(circuits, PROVING_KEY), "witness", "proof.json", "public.json"], folder);
+  return compressProof(await readFile(join(folder, "proof.json"), "utf8"));
 }
 
 async function call(path: string, args: readonly string[], folder: string): Promise<void> {

@@ -1,5 +1,4 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock } from "../../core/clock.ts";
 import { runOnce } from "../../host/docker/containers/run-once.ts";
@@ -8,6 +7,7 @@ import { connectEngine } from "../../host/docker/engine/engine.ts";
 import { neededImage } from "../../host/docker/images/image.ts";
 import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
 import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
+import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import { withoutProfile } from "../../host/line-counts/counting-program.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
@@ -62,14 +62,11 @@ export async function checksumOf(
 }
 
 async function runLocally(path: string, args: readonly string[], files: readonly RenderedFile[], clock: Clock) {
-  const folder = await mkdtemp(join(tmpdir(), "nomos-run-ask-"));
-  try {
-    for (const file of files) await writeFile(join(folder, file.path), file.content, { mode: file.mode });
-    const env = withoutProfile(path);
-    return await askTool(path, args, { env, clock, timeoutMs: ANSWER_MS, folder, isScratch: true });
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  using scratch = temporaryFolder("nomos-run-ask-");
+  const folder = scratch.path;
+  for (const file of files) await writeFile(join(folder, file.path), file.content, { mode: file.mode });
+  const env = withoutProfile(path);
+  return await askTool(path, args, { env, clock, timeoutMs: ANSWER_MS, folder, isScratch: true });
 }
 
 /** A counter that makes container names unique. */

@@ -27,14 +27,9 @@ const NO_VARIABLES =
 const NOT_FOUND = 127;
 
 /**
- * Runs a program with `--version`.
- * @throws CodedError NR-NODE-PROGRAM with the reason if it doesn't print one
+ * Runs a program with `--version`, and returns the commit too if the program prints one.
+ * @throws CodedError NR-NODE-PROGRAM with the reason if it doesn't print a version
  */
-export async function versionOf(path: string, ask: AskProgram, wanted: WantedProgram): Promise<string> {
-  return (await buildOf(path, ask, wanted)).version;
-}
-
-/** Like {@link versionOf}, but also returns the commit if the program prints one. */
 export async function buildOf(
   path: string,
   ask: AskProgram,

@@ -20,7 +20,7 @@ import { idOfDeclaration, knownIdsOf } from "../declarations.ts";
 import { encodePayOut } from "../transactions/act-encoding.ts";
 import { bytesOf, gasOf } from "../transactions/costs.ts";
 import { createdNotes, operationId, outputId } from "../transactions/note-id.ts";
-import { transactionsSchema } from "../transactions/operations.ts";
+import { inscribeSchema, type RawOp, transactionsSchema } from "../transactions/operations.ts";
 import { headBytes, inscriptionId } from "../transactions/transaction.ts";
 
 /** A block below these totals has room for one more payment. They are about half of the node's limits. */
@@ -45,19 +45,13 @@ const depositSchema = v.object({
   metadata: v.fallback(bytesSchema(), new Uint8Array()),
 });
 const payOutSchema = v.object({ channel_id: hex32Schema, outputs: v.array(noteSchema), withdraw_nonce: u64Schema });
-const inscribeSchema = v.object({
-  channel_id: hex32Schema,
-  inscription: v.string(),
-  parent: hex32Schema,
-  signer: hex32Schema,
-});
 export const providerSchema = v.object({
   service_type: v.literal("BN"),
   locators: v.strictTuple([v.pipe(v.string(), v.regex(/^\/ip4\/[\d.]+\/udp\/\d+\/quic-v1$/))]),
   provider_id: hex32Schema,
   zk_id: hex32Schema,
 });
-const declareSchema = v.object({
+export const declareSchema = v.object({
   ...providerSchema.entries,
   locked_note_id: v.optional(hex32Schema),
   service_note_id: v.optional(hex32Schema),
@@ -76,11 +70,6 @@ const rewardSchema = v.object({
     note: noteSchema,
   }),
 });
-
-interface RawOp {
-  readonly opcode: number;
-  readonly payload?: unknown;
-}
 
 function reading<T>(schema: v.GenericSchema<unknown, T>, read: (payload: T) => Operation | null) {
   return (payload: unknown): Operation | null => {

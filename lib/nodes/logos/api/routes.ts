@@ -5,13 +5,14 @@ import { type ChainInfo, type TxStatus, ZERO_ID } from "../../../model/chain/typ
 import type { BlockOutline } from "../../../model/feed.ts";
 import { get, post } from "../../real/client.ts";
 import { slotsSchema } from "../slots.ts";
+import { inscribeSchema, opSchema, transferSchema } from "../transactions/operations.ts";
 import { type InscribeOp, inscriptionId, type LogosOp } from "../transactions/transaction.ts";
 
 const tipSchema = v.object({ lib: hex32Schema, tip: hex32Schema, slot: u64Schema, height: u64Schema });
 const stateSchema = v.picklist(["Online", "Bootstrapping"]);
 const startedSchema = v.object({ Started: stateSchema });
 
-/** Reads the form that release 0.2.0 gives a node's state, and the phase, which newer releases report beside the state. */
+/** Reads a node's state from the mode of release 0.2.0, or from the phase that later releases report beside it. */
 function readMode(mode: unknown, phase: unknown): ChainInfo["mode"] {
   if (v.is(startedSchema, mode)) return mode.Started;
   if (mode === "AwaitingStart" || phase === "AwaitingGenesisTime") return "Bootstrapping";
@@ -41,15 +42,6 @@ const networkSchema = v.object({
 });
 
 /** The summary of a block decodes only two kinds of operation: transfers and inscriptions. */
-const transferSchema = v.object({
-  inputs: v.array(hex32Schema),
-  outputs: v.array(v.object({ value: u64Schema, pk: hex32Schema })),
-});
-const inscribeSchema = v.object({
-  opcode: v.literal(17),
-  payload: v.object({ channel_id: hex32Schema, inscription: v.string(), parent: hex32Schema, signer: hex32Schema }),
-});
-
 const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
   v.object({
     header: v.object({
@@ -63,14 +55,7 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
         entropy_contribution: v.fallback(v.optional(hex32Schema), undefined),
       }),
     }),
-    transactions: v.array(
-      v.object({
-        mantle_tx: v.object({
-          hash: hex32Schema,
-          ops: v.array(v.object({ opcode: v.number(), payload: v.unknown() })),
-        }),
-      }),
-    ),
+    transactions: v.array(v.object({ mantle_tx: v.object({ hash: hex32Schema, ops: v.array(opSchema) }) })),
   }),
   v.transform(({ header, transactions }) => ({
     id: header.id,
@@ -88,7 +73,7 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
     txs: transactions.map(({ mantle_tx }) => mantle_tx.hash),
     messages: transactions.flatMap(({ mantle_tx }) =>
       mantle_tx.ops
-        .filter((op): op is InscribeOp => v.is(inscribeSchema, op))
+        .filter((op): op is InscribeOp => op.opcode === 17 && v.is(inscribeSchema, op.payload))
         .map((op) => ({ channel: op.payload.channel_id, id: inscriptionId(op), blob: null })),
     ),
   })),

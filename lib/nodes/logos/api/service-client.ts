@@ -12,7 +12,7 @@ import { get, post } from "../../real/client.ts";
 import { fundRequest, inscribeOp, reasonOf } from "../ledger.ts";
 import { keeperOf } from "../note-scheme.ts";
 import { blendAddressOf } from "../peering.ts";
-import { costOf } from "../transactions/costs.ts";
+import { costOf, OPERATIONS } from "../transactions/costs.ts";
 import { BLOCK_OPERATIONS, outputsOf, transactionsSchema } from "../transactions/operations.ts";
 import { inscriptionId, transactionHash } from "../transactions/transaction.ts";
 import { fundedSchema, LOGOS_ROUTES } from "./routes.ts";
@@ -24,20 +24,6 @@ const EARLY = /No claimable voucher|does not have enough funds|wallet state for 
 export const NO_VOUCHER = /No claimable voucher/;
 /** The reasons for a refusal that won't go away by waiting. */
 const LASTING = /exceeds max_tx_fee|KMS API error|Transaction builder error|(?:missing|not found) in ledger/;
-
-const OPERATIONS: Readonly<Record<number, string>> = {
-  0: "transfer",
-  16: "channel-config",
-  17: "inscribe",
-  18: "deposit",
-  19: "channel-withdraw",
-  20: "channel-transfer",
-  32: "declare",
-  33: "withdraw",
-  34: "activity",
-  48: "leader-claim",
-  64: "work-claim",
-};
 
 /** An event, given as an object with a single key. That key is the event's type. */
 const variantSchema = v.pipe(
@@ -188,7 +174,7 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
 
     async operations(id) {
       const operations = await caller.find(BLOCK_OPERATIONS, { id }, { signal });
-      return operations?.map(({ tx, opcode }) => ({ tx, type: OPERATIONS[opcode] ?? "unknown", opcode })) ?? null;
+      return operations?.map(({ tx, opcode }) => ({ tx, type: OPERATIONS[opcode]?.name ?? "unknown", opcode })) ?? null;
     },
 
     async outputs(id, hash) {

@@ -4,6 +4,7 @@
  */
 
 import { CodedError } from "../../../core/errors.ts";
+import { Turns } from "../../../core/turns.ts";
 import { type Assumption, assume, type Bench, differs, EVERY_RUN, type Site, until } from "./bench.ts";
 import { answers, endOf, starts } from "./chain.ts";
 
@@ -26,7 +27,7 @@ export class Restarts {
   /** False once the nodes have exited so often that they are no longer restarted. */
   areAllUp = true;
   readonly #site: Site;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #turns = new Turns();
 
   constructor(site: Site) {
     this.#site = site;
@@ -44,9 +45,7 @@ export class Restarts {
    * cause.
    */
   inTurn<T>(bench: Bench, work: () => Promise<T>): Promise<T> {
-    const done = this.#last.then(() => this.startEnded(bench)).then(work);
-    this.#last = done;
-    return done;
+    return this.#turns.take(() => this.startEnded(bench).then(work));
   }
 
   async startEnded(bench: Bench): Promise<void> {

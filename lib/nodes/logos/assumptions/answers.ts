@@ -11,7 +11,7 @@ import { lacksRoute, refusedForm } from "../api/request-forms.ts";
 import { LOGOS_ROUTES } from "../api/routes.ts";
 import { BLOCK_EVENTS, PRICES, SERVICE_ROUTES } from "../api/service-client.ts";
 import { HOLDINGS, PENDING } from "../chain-ledger.ts";
-import { overlaid } from "../files/overlaid.ts";
+import { observed, overlaid } from "../files/overlaid.ts";
 import { BLEND_INFO, DECLARATIONS, PHASE } from "../services.ts";
 import { USAGE } from "../transactions/market.ts";
 import { BLOCK_OPERATIONS } from "../transactions/operations.ts";
@@ -69,17 +69,14 @@ export function recording(transport: Transport, tell: (exchange: Exchange) => vo
     if (head === "" && status !== 200) told(sent, status, "");
   }
   const open = transport.open?.bind(transport);
-  return overlaid(transport, {
-    async request(sent) {
-      const response = await transport.request(sent);
-      if (!sent.isProbe) told(sent, response.status, response.text);
-      return response;
+  const requests = observed(transport, (sent, { status, text }) => {
+    if (!sent.isProbe) told(sent, status, text);
+  });
+  if (!open) return requests;
+  return overlaid(requests, {
+    async open(sent) {
+      const { status, chunks } = await open(sent);
+      return { status, chunks: untilFirstLine(sent, status, chunks) };
     },
-    ...(open && {
-      async open(sent) {
-        const { status, chunks } = await open(sent);
-        return { status, chunks: untilFirstLine(sent, status, chunks) };
-      },
-    }),
   });
 }

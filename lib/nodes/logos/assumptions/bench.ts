@@ -2,6 +2,7 @@
 
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError, errorText } from "../../../core/errors.ts";
+import { Turns } from "../../../core/turns.ts";
 import { waitFor } from "../../../core/wait.ts";
 import type { Binding, BoundNode } from "../../../model/backend/binding.ts";
 import type { Exit } from "../../../model/backend/spawner.ts";
@@ -16,7 +17,7 @@ import type { PeerLink } from "../../../model/peer.ts";
 import type { Caller } from "../../client/caller.ts";
 import { peerId } from "../../real/keys.ts";
 import { type NetworkPlan, sampleNetwork } from "../../real/network.ts";
-import { type Ability, isAbleTo, isWhole } from "../dialect.ts";
+import { type Ability, isAbleTo, isWhole, type NodeDialect } from "../dialect.ts";
 import type { ChainFiles } from "../files/definition.ts";
 import { NO_BLEND } from "../files/deployment.ts";
 import { overlaid } from "../files/overlaid.ts";
@@ -67,23 +68,18 @@ export function soloPlan(program: LogosProgram): NetworkPlan {
 
 export const peerIdOf = (node: string) => peerId(nodeKeys(PLAN.seed, node).peer.public);
 
+function limited(assumption: Assumption, suits: (dialect: NodeDialect) => boolean): Assumption {
+  return { ...assumption, appliesTo: (site) => suits(site.program.dialect) && (assumption.appliesTo?.(site) ?? true) };
+}
+
 /** Limits an assumption to the builds that have an ability. Every build whose files another tool writes has fees. */
 export function needing(ability: Ability, assumption: Assumption): Assumption {
-  const appliesTo = (site: Site) => {
-    const { dialect } = site.program;
-    return (
-      (isAbleTo(dialect, ability) || (ability === "fees" && !isWhole(dialect))) &&
-      (assumption.appliesTo?.(site) ?? true)
-    );
-  };
-  return { ...assumption, appliesTo };
+  return limited(assumption, (dialect) => isAbleTo(dialect, ability) || (ability === "fees" && !isWhole(dialect)));
 }
 
 /** Limits an assumption to the builds whose notes allow a feature. */
 export function allowing(feature: ChainFeature, assumption: Assumption): Assumption {
-  const appliesTo = (site: Site) =>
-    !site.program.dialect.notes.lacks.includes(feature) && (assumption.appliesTo?.(site) ?? true);
-  return { ...assumption, appliesTo };
+  return limited(assumption, ({ notes }) => !notes.lacks.includes(feature));
 }
 
 /** Returns the keys of a node of the test network. */
@@ -217,13 +213,10 @@ export const asksForProof = ({ method, path }: { method: string; path: string })
  * it makes a proof. So this transport sends proof requests one at a time, and tolerates slow answers.
  */
 export function patient(transport: Transport): Transport {
-  let last: Promise<unknown> = Promise.resolve();
+  const proofs = new Turns();
   const request: Transport["request"] = (sent) => {
     const send = () => transport.request({ ...sent, timeoutMs: PATIENCE_MS });
-    if (!asksForProof(sent)) return send();
-    const answer = last.then(send, send);
-    last = answer;
-    return answer;
+    return asksForProof(sent) ? proofs.take(send) : send();
   };
   return askingAgain(overlaid(transport, { request }));
 }

@@ -1,4 +1,4 @@
-import type { Transport } from "../../../model/node/node-client.ts";
+import type { NodeRequest, NodeResponse, Transport } from "../../../model/node/node-client.ts";
 import { Caller } from "../../client/caller.ts";
 import type { KeptTransport, NoteKeeper } from "../note-scheme.ts";
 
@@ -16,4 +16,15 @@ export function overlaid(transport: Transport, members: Partial<KeptTransport>):
 export function keptBy(keeper: NoteKeeper | undefined, node: string, transport: Transport): Transport {
   keeper?.connect(new Caller(node, transport));
   return keeper ? overlaid(transport, { keeper }) : transport;
+}
+
+/** Returns a transport that passes each request and its response to `tell`. */
+export function observed(transport: Transport, tell: (sent: NodeRequest, response: NodeResponse) => void): Transport {
+  return overlaid(transport, {
+    async request(sent) {
+      const response = await transport.request(sent);
+      tell(sent, response);
+      return response;
+    },
+  });
 }

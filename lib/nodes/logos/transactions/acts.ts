@@ -21,6 +21,7 @@ import { type ActForms, type EncodedAct, encodeAct, type Listed, sizeOf, USUAL_F
 import { encodeSigned } from "./binary.ts";
 import { gasOf } from "./costs.ts";
 import { noteId, operationId, outputId } from "./note-id.ts";
+import { transferSchema } from "./operations.ts";
 import { headBytes, idOfTransaction } from "./transaction.ts";
 
 /** A price rises by an eighth in an epoch, rounded up. This reserve covers four such rises. */
@@ -76,10 +77,6 @@ export function logosOperations({ chain }: Pick<Plan, "chain">, notes: NoteSchem
 }
 
 export const boundSchema = v.object({ mantle_tx: v.object({ fork_digest: v.string() }) });
-const transferSchema = v.object({
-  inputs: v.array(v.string()),
-  outputs: v.array(v.object({ value: v.number(), pk: v.string() })),
-});
 /** Releases write these operations in different ways. Transfers, messages and deposits are the same in all. */
 const CHANGING_OPCODES = [16, 19, 20, 32, 33];
 const SAME_IN_ALL: readonly Act["type"][] = ["transfer", "message", "deposit"];

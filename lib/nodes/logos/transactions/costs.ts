@@ -7,25 +7,26 @@ import { headBytes, type MantleTx } from "./transaction.ts";
 import { INPUTS_PER_TRANSFER } from "./wallets.ts";
 
 const GAS = ECONOMY.gas_profile;
-const GAS_BY_OPCODE: Readonly<Record<number, number>> = {
-  0: GAS.transfer,
-  16: GAS.channel_config,
-  17: GAS.channel_inscribe,
-  18: GAS.channel_deposit,
-  19: GAS.channel_withdraw,
-  20: GAS.channel_transfer,
-  32: GAS.sdp_declare,
-  33: GAS.sdp_withdraw,
-  34: GAS.sdp_active,
-  48: GAS.leader_claim,
-  64: GAS.claim_pow_reward,
+/** The operations, by their opcodes. */
+export const OPERATIONS: Readonly<Record<number, { readonly name: string; readonly gas: number }>> = {
+  0: { name: "transfer", gas: GAS.transfer },
+  16: { name: "channel-config", gas: GAS.channel_config },
+  17: { name: "inscribe", gas: GAS.channel_inscribe },
+  18: { name: "deposit", gas: GAS.channel_deposit },
+  19: { name: "channel-withdraw", gas: GAS.channel_withdraw },
+  20: { name: "channel-transfer", gas: GAS.channel_transfer },
+  32: { name: "declare", gas: GAS.sdp_declare },
+  33: { name: "withdraw", gas: GAS.sdp_withdraw },
+  34: { name: "activity", gas: GAS.sdp_active },
+  48: { name: "leader-claim", gas: GAS.leader_claim },
+  64: { name: "work-claim", gas: GAS.claim_pow_reward },
 };
 /** The opcodes that a channel's keys sign together. Their gas is charged once for each signature. */
 const PER_SIGNATURE = new Set([16, 19, 20]);
 
 /** Returns the execution gas of an operation. Null if it is unknown. */
 export function gasOf(opcode: number, signatures?: readonly unknown[]): number | null {
-  const gas = GAS_BY_OPCODE[opcode] ?? null;
+  const gas = OPERATIONS[opcode]?.gas ?? null;
   if (gas === null || !PER_SIGNATURE.has(opcode)) return gas;
   return signatures ? gas * signatures.length : null;
 }

@@ -3,7 +3,7 @@ import { hex32Schema } from "../../../model/chain/json.ts";
 import type { Funding } from "../../../model/node/chain-ledger.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../../model/node/node-client.ts";
 import { LOGOS_ROUTES } from "../api/routes.ts";
-import { overlaid } from "../files/overlaid.ts";
+import { observed } from "../files/overlaid.ts";
 
 const json = <T>(schema: v.GenericSchema<unknown, T>) => v.pipe(v.string(), v.parseJson(), schema);
 /**
@@ -17,13 +17,10 @@ const fundedSchema = json(v.object({ tip: hex32Schema, funded_tx: v.object({ ops
 
 /** Returns a transport that calls `tell` whenever the node's wallet funds a transaction, whoever requested it. */
 export function withFundings(node: string, transport: Transport, tell: (funding: Funding) => void): Transport {
-  const request: Transport["request"] = async (sent) => {
-    const response = await transport.request(sent);
+  return observed(transport, (sent, response) => {
     const funding = response.status < 300 && !sent.isProbe && fundingIn(node, sent, response);
     if (funding) tell(funding);
-    return response;
-  };
-  return overlaid(transport, { request });
+  });
 }
 
 function fundingIn(node: string, { path, body = "" }: NodeRequest, { text }: NodeResponse): Funding | null {

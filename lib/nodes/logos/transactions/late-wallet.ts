@@ -1,6 +1,6 @@
 import type { NodeRequest, NodeResponse, Transport } from "../../../model/node/node-client.ts";
 import { Caller } from "../../client/caller.ts";
-import { overlaid } from "../files/overlaid.ts";
+import { observed, overlaid } from "../files/overlaid.ts";
 
 const ATTEMPTS = 3;
 
@@ -13,12 +13,8 @@ function isBehind({ method, path }: NodeRequest, { status }: NodeResponse): bool
 
 /** Wraps a transport, and calls `tell` whenever the node's wallet fails at a block that the node itself chose. */
 export function watchingWallet(transport: Transport, tell: () => void): Transport {
-  return overlaid(transport, {
-    async request(sent) {
-      const response = await transport.request(sent);
-      if (isBehind(sent, response) && !/[?&]tip=/.test(sent.path)) tell();
-      return response;
-    },
+  return observed(transport, (sent, response) => {
+    if (isBehind(sent, response) && !/[?&]tip=/.test(sent.path)) tell();
   });
 }
 

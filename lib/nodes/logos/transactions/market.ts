@@ -7,13 +7,13 @@ import type { Caller } from "../../client/caller.ts";
 import { get } from "../../real/client.ts";
 import { PRICES } from "../api/service-client.ts";
 import { bytesOf, gasOf } from "./costs.ts";
+import { opSchema } from "./operations.ts";
 import { headBytes } from "./transaction.ts";
 
 const list = v.array(v.unknown());
 const signed = v.object({
   ChannelMultiSigProof: v.object({ signatures: v.union([list, v.record(v.string(), v.unknown())]) }),
 });
-const opSchema = v.object({ opcode: v.number(), payload: v.optional(v.unknown()) });
 
 const signaturesIn = (proof: unknown) =>
   v.is(signed, proof) ? Object.values(proof.ChannelMultiSigProof.signatures) : undefined;

@@ -3,14 +3,13 @@ import type { Json } from "../../../model/json.ts";
 import { decodeGenesis } from "../api/decode.ts";
 import type { NoteScheme } from "../note-scheme.ts";
 import { idOfAct } from "./act-encoding.ts";
+import { opSchema, type RawOp } from "./operations.ts";
 import { INPUTS_PER_TRANSFER } from "./wallets.ts";
 
-const genesisSchema = v.object({
-  mantle_tx: v.object({ ops: v.array(v.object({ opcode: v.number(), payload: v.unknown() })) }),
-});
+const genesisSchema = v.object({ mantle_tx: v.object({ ops: v.array(opSchema) }) });
 
 /** Finds the genesis transaction, whose place in the file differs between builds. */
-export function genesisOps(part: Json): v.InferOutput<typeof genesisSchema>["mantle_tx"]["ops"] {
+export function genesisOps(part: Json): RawOp[] {
   if (typeof part !== "object" || part === null) return [];
   const parsed = v.safeParse(genesisSchema, part);
   return parsed.success ? parsed.output.mantle_tx.ops : Object.values(part).flatMap(genesisOps);

@@ -5,16 +5,24 @@ import type { TxHash } from "../../../model/chain/types.ts";
 import type { Inscribed, Output } from "../../../model/node/ledger.ts";
 import { get } from "../../real/client.ts";
 
-interface Operation {
-  readonly tx: TxHash;
-  readonly opcode: number;
-  readonly payload?: unknown;
-}
+/** An operation as a node writes it in JSON. */
+export const opSchema = v.object({ opcode: v.number(), payload: v.optional(v.unknown()) });
+export type RawOp = v.InferOutput<typeof opSchema>;
+export const noteSchema = v.object({ value: u64Schema, pk: hex32Schema });
+export const transferSchema = v.object({ inputs: v.array(hex32Schema), outputs: v.array(noteSchema) });
+export const inscribeSchema = v.object({
+  channel_id: hex32Schema,
+  inscription: v.string(),
+  parent: hex32Schema,
+  signer: hex32Schema,
+});
+
+type Operation = RawOp & { readonly tx: TxHash };
 
 const mantleSchema = v.object({
   hash: hex32Schema,
   fork_digest: v.optional(hex32Schema),
-  ops: v.array(v.object({ opcode: v.number(), payload: v.optional(v.unknown()) })),
+  ops: v.array(opSchema),
 });
 export const transactionsSchema = v.array(v.object({ mantle_tx: mantleSchema }));
 
@@ -28,9 +36,6 @@ export const BLOCK_OPERATIONS = get<readonly Operation[]>(
     ),
   ),
 );
-
-const inscribeSchema = v.object({ channel_id: hex32Schema, inscription: v.string() });
-const transferSchema = v.object({ outputs: v.array(v.object({ value: u64Schema, pk: hex32Schema })) });
 
 export function inscriptionsOf(operations: readonly Operation[]): Inscribed[] {
   return operations.flatMap(({ tx, opcode, payload }) =>

@@ -1,14 +1,13 @@
 import { existsSync, statSync } from "node:fs";
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { CodedError } from "../../../core/errors.ts";
+import { temporaryFolder } from "../../../host/files/temporary-folder.ts";
 import { systemClock } from "../../../host/machine/system-clock.ts";
 import { askTool } from "../../../host/programs/ask-tool.ts";
 import { ANSWER_MS, askProgram, type Variables } from "../../real/ask-program.ts";
 import { elementFromHex } from "../../real/keys.ts";
-import { versionOf } from "../../real/program.ts";
-
+import { buildOf } from "../../real/program.ts";
 import { KEY_RULES, type KeyRule, zkKey } from "../keys.ts";
 import { PROGRAM } from "../program.ts";
 
@@ -63,25 +62,22 @@ export async function keyRuleOf({ program }: Checkout): Promise<KeyRule> {
   const rule = KEY_RULES.find((tried) => secrets.some((secret) => text.includes(zkKey(secret, tried).public)));
   if (rule !== undefined) return rule;
   // If the program can't run at all, this call throws a more helpful error.
-  await versionOf(program, askProgram(program, undefined, {}), { name: PROGRAM, givePath: BUILD });
+  await buildOf(program, askProgram(program, undefined, {}), { name: PROGRAM, givePath: BUILD });
   const message = `the nodes can't be given stake, because ${program} init-config writes no keys of a known kind`;
   throw new CodedError("NR-NODE-VERSION", message, { hint: OWN_FILES });
 }
 
 /** Returns the text of all files that `init-config` writes. */
 async function freshFiles(program: string): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "nomos-run-ask-"));
-  try {
-    await askTool(program, ["init-config"], {
-      env: {},
-      clock: systemClock,
-      timeoutMs: ANSWER_MS,
-      folder,
-      isScratch: true,
-    });
-    const names = (await readdir(folder)).filter((name) => name.endsWith(".yaml"));
-    return (await Promise.all(names.map((name) => readFile(join(folder, name), "utf8")))).join("\n");
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  using scratch = temporaryFolder("nomos-run-ask-");
+  const folder = scratch.path;
+  await askTool(program, ["init-config"], {
+    env: {},
+    clock: systemClock,
+    timeoutMs: ANSWER_MS,
+    folder,
+    isScratch: true,
+  });
+  const names = (await readdir(folder)).filter((name) => name.endsWith(".yaml"));
+  return (await Promise.all(names.map((name) => readFile(join(folder, name), "utf8")))).join("\n");
 }

@@ -9,6 +9,7 @@ import { epochSlots } from "../../../model/node/chain-definition.ts";
 import type { Json, Plan } from "../../../model/plan.ts";
 import type { ValidationError } from "../../../model/validation-error.ts";
 import { unsupported } from "../../real/restrictions.ts";
+import { declareSchema } from "../api/decode.ts";
 import type { ChainFiles } from "../files/definition.ts";
 import { genesisRoots } from "../files/genesis.ts";
 import { nodeKeys } from "../keys.ts";
@@ -20,15 +21,7 @@ import { SETTING_KEYS } from "./template.ts";
 const note = v.object({ value: v.number(), pk: hex32Schema });
 const op = <Payload extends v.ObjectEntries>(payload: Payload) => v.object({ payload: v.object(payload) });
 const startSchema = v.tuple([op({ outputs: v.array(note) }), op({ inscription: v.pipe(v.string(), v.hexadecimal()) })]);
-const declarationsSchema = v.array(
-  op({
-    locators: v.strictTuple([v.pipe(v.string(), v.regex(/^\/ip4\/[\d.]+\/udp\/\d+\/quic-v1$/))]),
-    provider_id: hex32Schema,
-    zk_id: hex32Schema,
-    locked_note_id: v.optional(hex32Schema),
-    service_note_id: v.optional(hex32Schema),
-  }),
-);
+const declarationsSchema = v.array(op(declareSchema.entries));
 
 /** Returns true if nomos-run hashes transactions as the build does. The genesis transaction serves as the test. */
 function hashesAlike(deployment: string): boolean {

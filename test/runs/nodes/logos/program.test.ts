@@ -12,7 +12,7 @@ import { START } from "../../../../lib/nodes/logos/files/files.ts";
 import { dialectsNear, dialectsOf, KNOWN_RELEASES } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { findProgram, type LogosProgram, SAMPLE } from "../../../../lib/nodes/logos/program.ts";
 import { askProgram } from "../../../../lib/nodes/real/ask-program.ts";
-import { refusalOf, versionOf } from "../../../../lib/nodes/real/program.ts";
+import { buildOf, refusalOf } from "../../../../lib/nodes/real/program.ts";
 import { scratch } from "../../../support/program.ts";
 import { STAND_IN } from "../../../unit/stand-in/support/running.ts";
 
@@ -205,7 +205,7 @@ describe("findProgram", { concurrency: 2 }, () => {
       "printf '\\033[1mlogos-blockchain-node\\033[0m 0.3.6\\r\\n'",
     ]) {
       const path = program(t, script(line));
-      assert.equal(await versionOf(path, askProgram(path, undefined, {}), wanted), "0.3.6", line);
+      assert.equal((await buildOf(path, askProgram(path, undefined, {}), wanted)).version, "0.3.6", line);
     }
   });
 

@@ -7,19 +7,14 @@ import { LEDGER_PARTS, type NewNote, type Operation, type SpentRoot } from "../.
 import type { LedgerEvent } from "../../../../model/node/node-services.ts";
 import { providerSchema } from "../../api/decode.ts";
 import { idOfDeclaration, knownIdsOf } from "../../declarations.ts";
+import { inscribeSchema, type RawOp } from "../../transactions/operations.ts";
 import { CONFIGURE, costOf, encodeMessage, messageId } from "./encoding.ts";
 import type { Miner, Notebook } from "./notebook.ts";
 
 const ids = v.array(hex32Schema);
 
 export const messageSchema = v.pipe(
-  v.object({
-    channel_id: hex32Schema,
-    inscription: v.string(),
-    parent: hex32Schema,
-    signer: hex32Schema,
-    mini_blocks: v.strictTuple([]),
-  }),
+  v.object({ ...inscribeSchema.entries, mini_blocks: v.strictTuple([]) }),
   v.transform(({ channel_id: channel, inscription, parent, signer }) => ({
     channel,
     inscription: hexToBytes(inscription),
@@ -49,11 +44,6 @@ const stakeSchema = v.object({ inputs: ids, commitment_merkle_root: hex32Schema,
 export function declaredIn(payload: unknown): Operation | undefined {
   if (!v.is(providerSchema, payload)) return undefined;
   return { type: "declare", declaration: idOfDeclaration(payload), aliases: knownIdsOf(payload) };
-}
-
-export interface RawOp {
-  readonly opcode: number;
-  readonly payload?: unknown;
 }
 
 const opensChannel = ({ opcode, payload }: RawOp) => opcode === CONFIGURE && v.is(openedSchema, payload);

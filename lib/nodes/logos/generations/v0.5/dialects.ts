@@ -1,9 +1,10 @@
 /** The generation with private notes: release candidate 0.5.0-rc.1, and the node's master of December 2026. */
+
 import type { Json } from "../../../../model/json.ts";
 import { merge } from "../../../merge.ts";
 import { tagged } from "../../../real/yaml.ts";
 import type { Dialect } from "../../dialect.ts";
-import { ECONOMY } from "../../economy.ts";
+import { ECONOMY, ratio } from "../../economy.ts";
 import { fraction } from "../../files/deployment.ts";
 import { laterEras } from "../../files/eras.ts";
 import type { NoteScheme } from "../../note-scheme.ts";
@@ -12,8 +13,6 @@ import { parametersWith, V0_4 } from "../v0.4/dialects.ts";
 import { encodeMessage, GAS, messageId, ROOT_WINDOW } from "./encoding.ts";
 import { type Form, genesisBlock, genesisOf } from "./genesis.ts";
 import { keeperOf } from "./keeper.ts";
-
-const ratio = (numerator: number, denominator: number) => ({ numerator, denominator });
 
 const economy = (): Json => ({
   ...ECONOMY,
