@@ -13,11 +13,18 @@ import { type AskProgram, askProgram, type NodeImage, type Variables } from "../
 import { sampleNetwork } from "../real/network.ts";
 import { buildOf, refusalOf } from "../real/program.ts";
 import { declarationOf } from "./declarations.ts";
-import { type Dialect, isWhole, METRICS_FORMS, type MetricsForm } from "./dialect.ts";
+import { type Dialect, METRICS_FORMS, type MetricsForm } from "./dialect.ts";
 import { metricsConfig, type ProgramForms } from "./files/config.ts";
 import type { ChainFiles, ChainSource, Definition } from "./files/definition.ts";
 import { ownDefinition, START } from "./files/files.ts";
-import { bareVersion, dialectsNear, dialectsOf, FROM_SOURCE, KNOWN_RELEASES } from "./generations/releases.ts";
+import {
+  bareVersion,
+  dialectsNear,
+  dialectsOf,
+  FROM_SOURCE,
+  KNOWN_RELEASES,
+  releaseAhead,
+} from "./generations/releases.ts";
 import { nodeKeys } from "./keys.ts";
 
 export const PROGRAM = "logos-blockchain-node";
@@ -87,12 +94,7 @@ export async function findProgram(
     const check = (patch?: Json) => refusalOf(ask, START, sample.filesOf("validator-0", patch));
     const refusal = await check();
     if (refusal === null) {
-      const { dialect } = definition;
-      const leadsTo =
-        version === FROM_SOURCE &&
-        isWhole(dialect) &&
-        dialect.abilities.includes("mining") &&
-        dialectsNear(version).get(dialect);
+      const leadsTo = releaseAhead(version, definition.dialect);
       const found = { path, version, fullVersion, ask, sample, metricsForm: await metricsFormOf(check) };
       return { ...withProviders(definition, check), ...untried, ...(leadsTo && { leadsTo }), ...found };
     }

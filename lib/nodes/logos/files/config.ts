@@ -5,7 +5,7 @@ import { peerId } from "../../real/keys.ts";
 import { quic } from "../../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../../real/tracing.ts";
 import { tagged } from "../../real/yaml.ts";
-import type { KeyRing, MetricsForm, NodeDialect } from "../dialect.ts";
+import type { MetricsForm, NodeDialect } from "../dialect.ts";
 import type { KeyedNode } from "../keys.ts";
 
 /** Nothing listens at this address, so the node counts slots with its own timer. */
@@ -43,26 +43,6 @@ export function placeConfig(dialect: NodeDialect, { bound, keys }: KeyedNode, ot
     api: { backend: { listen_address: `${reach ? "0.0.0.0" : host}:${apiPort}` } },
     tracing: { logger: { stdout: true, stderr: false }, level: "INFO" },
     state: { base_folder: "./state" },
-  };
-}
-
-/** Returns the settings that give its keys to a node that has no keystore. */
-export function keysConfig(keys: KeyRing): Json {
-  // The rewards of a Blend provider go to its Blend key.
-  const owned = [keys.blend, keys.stake, keys.fees, ...keys.wallets];
-  const stored = [keys.blendSigning, ...owned, ...keys.others];
-  return {
-    blend: {
-      non_ephemeral_signing_key_id: keys.blendSigning.public,
-      core: { zk: { secret_key_kms_id: keys.blend.public } },
-    },
-    cryptarchia: { leader: { wallet: { funding_pk: keys.fees.public } } },
-    sdp: { wallet: { funding_pk: keys.fees.public } },
-    kms: { backend: { keys: Object.fromEntries(stored.map((key) => [key.public, tagged(key.type, key.secret)])) } },
-    wallet: {
-      known_keys: Object.fromEntries(owned.map((key) => [key.public, key.public])),
-      voucher_master_key_id: keys.stake.public,
-    },
   };
 }
 

@@ -1,5 +1,5 @@
 /** Finds the formats that a build may have. Its version is only the first guess, and the build itself decides. */
-import type { Dialect, NodeDialect } from "../dialect.ts";
+import { type Dialect, isWhole, type NodeDialect } from "../dialect.ts";
 import { AUGUST_2026, V0_2_0, V0_2_1 } from "./v0.2/dialects.ts";
 import { V0_3_0, V0_3_3 } from "./v0.3/dialects.ts";
 import { V0_4 } from "./v0.4/dialects.ts";
@@ -64,4 +64,10 @@ export function dialectsNear(version: string): ReadonlyMap<Dialect, string> {
   const near = new Map<Dialect, string>();
   for (const [release, dialect] of ordered) near.set(dialect, near.get(dialect) ?? release);
   return new Map([...near, ...UNRELEASED]);
+}
+
+/** For a build from source, returns the release that its code leads to. Undefined if it is older than release 0.3. */
+export function releaseAhead(version: string, dialect: NodeDialect): string | undefined {
+  const isRecent = version === FROM_SOURCE && isWhole(dialect) && dialect.abilities.includes("mining");
+  return isRecent ? dialectsNear(version).get(dialect) : undefined;
 }

@@ -5,10 +5,11 @@ import test from "node:test";
 import * as v from "valibot";
 import { genesisState, replayBlock } from "../../../../lib/expectations/ledger/rules.ts";
 import { PLAN } from "../../../../lib/nodes/logos/assumptions/bench.ts";
-import { costIn, decodeOp, type RawOp, transferSchema } from "../../../../lib/nodes/logos/generations/v0.5/decode.ts";
+import { costIn, decodeOp, transferSchema } from "../../../../lib/nodes/logos/generations/v0.5/decode.ts";
 import { commitmentOf, type Opening } from "../../../../lib/nodes/logos/generations/v0.5/encoding.ts";
 import { Notebook } from "../../../../lib/nodes/logos/generations/v0.5/notebook.ts";
 import { nodeKeys } from "../../../../lib/nodes/logos/keys.ts";
+import type { RawOp } from "../../../../lib/nodes/logos/transactions/operations.ts";
 import recorded from "./recorded/trials/master.json" with { type: "json" };
 
 interface Order {

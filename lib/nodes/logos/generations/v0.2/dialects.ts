@@ -1,10 +1,11 @@
 /** Releases 0.2, and the sources of August 2026, which added uncle blocks. Their deployment file has no eras. */
+
 import type { Json } from "../../../../model/json.ts";
 import { merge } from "../../../merge.ts";
 import type { NetworkPlan } from "../../../real/network.ts";
+import { tagged } from "../../../real/yaml.ts";
 import { declarationOf, earlyId, idOfDeclaration } from "../../declarations.ts";
-import type { Dialect } from "../../dialect.ts";
-import { keysConfig } from "../../files/config.ts";
+import type { Dialect, KeyRing } from "../../dialect.ts";
 import { blendSettingsOf, commonParameters, minStakeOf, uncleParameters } from "../../files/deployment.ts";
 import { type GenesisBlock, type GenesisForm, genesisBlock } from "../../files/genesis.ts";
 import { OPEN_NOTES } from "../../transactions/open-notes.ts";
@@ -43,6 +44,26 @@ function deployment(plan: NetworkPlan, chain: string, genesis: GenesisBlock): Js
     time: { slot_duration: spellNanos(plan.consensus.slotMs / 1_000) },
     mempool: { pubsub_topic: protocol("mempool") },
   });
+}
+
+/** Returns the settings that give its keys to a node that has no keystore. */
+function keysConfig(keys: KeyRing): Json {
+  // The rewards of a Blend provider go to its Blend key.
+  const owned = [keys.blend, keys.stake, keys.fees, ...keys.wallets];
+  const stored = [keys.blendSigning, ...owned, ...keys.others];
+  return {
+    blend: {
+      non_ephemeral_signing_key_id: keys.blendSigning.public,
+      core: { zk: { secret_key_kms_id: keys.blend.public } },
+    },
+    cryptarchia: { leader: { wallet: { funding_pk: keys.fees.public } } },
+    sdp: { wallet: { funding_pk: keys.fees.public } },
+    kms: { backend: { keys: Object.fromEntries(stored.map((key) => [key.public, tagged(key.type, key.secret)])) } },
+    wallet: {
+      known_keys: Object.fromEntries(owned.map((key) => [key.public, key.public])),
+      voucher_master_key_id: keys.stake.public,
+    },
+  };
 }
 
 const FORM: GenesisForm = { isWide: false, root: "block_root", isVersioned: true, noteField: "locked_note_id" };
