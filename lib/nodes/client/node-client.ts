@@ -3,8 +3,7 @@ import { ALREADY_IN_MEMPOOL, REFUSALS } from "../../model/chain/http/refusal.ts"
 import { ROUTES } from "../../model/chain/http/routes.ts";
 import type { NodeClient, Transport } from "../../model/node/node-client.ts";
 import { Caller, DEFAULT_TIMEOUT_MS } from "./caller.ts";
-import { FOREIGN_BLOCK } from "./foreign-block.ts";
-import { outlineOf, wholeTx } from "./outline.ts";
+import { FOREIGN_BLOCK, outlineOf, wholeTx } from "./outline.ts";
 import { appliedStreamOf, finalStreamOf } from "./streams.ts";
 
 /** A node responds once every subnetwork has its share. With the default slot length, it gives up after 20 s. */

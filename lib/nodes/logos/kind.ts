@@ -88,7 +88,7 @@ export function createLogosKind(env: Variables, path?: string, tools?: CopyTools
     suggestions: logosSuggestions,
     // Imported on demand, because the YAML parser is slow to load.
     secretsOf: async ({ nodeFiles }) =>
-      nodeFiles === undefined ? {} : await (await import("./unknown/secrets.ts")).secretsIn(nodeFiles),
+      nodeFiles === undefined ? {} : await (await import("./unknown/finished.ts")).secretsIn(nodeFiles),
     program: {
       // The node is expected to survive every fault, but can apply none of them to itself.
       capabilities: CAPABILITIES,

@@ -12,10 +12,9 @@ import { stakeOwnerOf } from "../../model/twins.ts";
 import { elementFromHex, elementOf, type KeyPair } from "../real/keys.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import { absorbed, EMPTY } from "../real/poseidon2.ts";
-
 import { type KeyRule, nodeKeys, nullifierKey, underRule } from "./keys.ts";
 import { isPlanned } from "./protocol.ts";
-import { createdNotes } from "./transactions/note-id.ts";
+import { createdNotes } from "./transactions/transaction.ts";
 import { walletKeys } from "./transactions/wallets.ts";
 
 const DOMAIN = elementOf("NONCE_CONTRIB_V1");

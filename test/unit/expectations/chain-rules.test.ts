@@ -8,7 +8,7 @@ import type { Estimate } from "../../../lib/model/node/chain-rules.ts";
 import type { Plan } from "../../../lib/model/plan.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { logosProtocol } from "../../../lib/nodes/logos/protocol.ts";
-import { nomosChain } from "../../../lib/nodes/nomos/chain.ts";
+import { nomosChain } from "../../../lib/nodes/nomos/kind.ts";
 import { planOf, Recording } from "../../support/recording.ts";
 
 const node = "validator-0";

@@ -2,12 +2,14 @@ import * as v from "valibot";
 import { bytesToHex, hexToBytes } from "../../../core/bytes.ts";
 import { CodedError } from "../../../core/errors.ts";
 import { writeRequest } from "../../../model/chain/http/route.ts";
+import { hex32Schema, u64Schema } from "../../../model/chain/json.ts";
 import { ZERO_ID } from "../../../model/chain/types.ts";
 import { channelSigner } from "../../../model/chain/wallet.ts";
+import type { BlockLine } from "../../../model/node/chain-rules.ts";
 import type { Made, NodeClient, NodeResponse, NodeWallet, Transport } from "../../../model/node/node-client.ts";
 import type { ServiceClient } from "../../../model/node/node-services.ts";
 import { Caller, DEFAULT_TIMEOUT_MS } from "../../client/caller.ts";
-import { finalStreamOf } from "../../client/streams.ts";
+import { finalStreamOf, streamOf } from "../../client/streams.ts";
 import { baseClient, get } from "../../real/client.ts";
 import { overlaid } from "../files/overlaid.ts";
 import { channelTip, fundRequest, inscribeOp, reasonOf, WALLET_TIMEOUT_MS } from "../ledger.ts";
@@ -16,11 +18,38 @@ import { definitionCalls } from "../services.ts";
 import { atLatestBlock } from "../transactions/late-wallet.ts";
 import { marketOf } from "../transactions/market.ts";
 import { transactionHash } from "../transactions/transaction.ts";
-import { blockStreamOf } from "./block-stream.ts";
 import { ledgerOf } from "./ledger-client.ts";
 import { forkOf, probeFees } from "./probes.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { BLOCK_EVENTS, SERVICE_ROUTES, servicesOf } from "./service-client.ts";
+
+/** A full block takes a few megabytes as JSON. */
+const MOST_CHARACTERS = 2 ** 25;
+
+const lineSchema = v.pipe(
+  v.object({
+    block: v.object({
+      header: v.object({ id: hex32Schema, parent_block: hex32Schema, slot: u64Schema }),
+      transactions: v.array(v.object({ mantle_tx: v.object({ hash: hex32Schema }) })),
+    }),
+    tip: hex32Schema,
+    tip_slot: u64Schema,
+    lib: hex32Schema,
+    lib_slot: u64Schema,
+  }),
+  v.transform(
+    ({ block: { header, transactions }, tip, tip_slot, lib, lib_slot }): BlockLine => ({
+      block: header.id,
+      parent: header.parent_block,
+      slot: header.slot,
+      tip,
+      tipSlot: tip_slot,
+      lib,
+      libSlot: lib_slot,
+      txs: transactions.map(({ mantle_tx }) => mantle_tx.hash),
+    }),
+  ),
+);
 
 /** Added to the fee, because the price may rise while the transaction waits for a block. */
 const PRIORITY_PERCENT = 12;
@@ -43,14 +72,17 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
   const caller = new Caller(node, transport);
   // Don't end the run if a build lacks the route for block events. Its events are then simply not compared.
   const tolerant = new Caller(node, overlaid(transport, { onRefusal: () => undefined }));
+  // Don't end the run if a build streams blocks in an unknown format. That stream is then simply not judged.
+  const streaming = new Caller(
+    node,
+    overlaid(transport, { onRefusal: () => undefined, onUnknownForm: () => undefined }),
+  );
+  const newBlocks = streamOf(streaming, SERVICE_ROUTES.accepted, lineSchema, MOST_CHARACTERS);
   const client: NodeClient = {
     ...baseClient(caller, "logos"),
     ...definitionCalls(caller),
     ...finalStreamOf(caller),
-    // Don't end the run if a build streams blocks in an unknown format. That stream is then simply not judged.
-    ...blockStreamOf(
-      new Caller(node, overlaid(transport, { onRefusal: () => undefined, onUnknownForm: () => undefined })),
-    ),
+    ...(newBlocks && { newBlocks }),
     async blockNews(signal) {
       const { method, path, port: server } = SERVICE_ROUTES.accepted;
       // If the node refuses the request, the returned stream ends at once.

@@ -19,9 +19,8 @@ import { encodeLedgerTx } from "../../real/transaction.ts";
 import { idOfDeclaration, knownIdsOf } from "../declarations.ts";
 import { encodePayOut } from "../transactions/act-encoding.ts";
 import { bytesOf, gasOf } from "../transactions/costs.ts";
-import { createdNotes, operationId, outputId } from "../transactions/note-id.ts";
 import { inscribeSchema, type RawOp, transactionsSchema } from "../transactions/operations.ts";
-import { headBytes, inscriptionId } from "../transactions/transaction.ts";
+import { createdNotes, headBytes, inscriptionId, operationId, outputId } from "../transactions/transaction.ts";
 
 /** A block below these totals has room for one more payment. They are about half of the node's limits. */
 const ROOMY = { gas: 1_500_000, bytes: 1_000_000, txs: 500 };

@@ -3,10 +3,48 @@ import { count } from "../../../model/chain/http/routes.ts";
 import { hex32Schema, u64Schema } from "../../../model/chain/json.ts";
 import { type ChainInfo, type TxStatus, ZERO_ID } from "../../../model/chain/types.ts";
 import type { BlockOutline } from "../../../model/feed.ts";
+import type { ReportedSlots } from "../../../model/node/node-client.ts";
 import { get, post } from "../../real/client.ts";
-import { slotsSchema } from "../slots.ts";
 import { inscribeSchema, opSchema, transferSchema } from "../transactions/operations.ts";
 import { type InscribeOp, inscriptionId, type LogosOp } from "../transactions/transaction.ts";
+
+const inErasSchema = v.object({
+  genesis_time: v.pipe(v.string(), v.transform(Date.parse), v.finite()),
+  current_slot: u64Schema,
+  current_epoch: u64Schema,
+  /** The slot timing of each era, keyed by the era's first epoch. */
+  era_timings: v.record(
+    v.pipe(v.string(), v.digits()),
+    v.object({ slot_duration_ms: u64Schema, slots_per_epoch: u64Schema }),
+  ),
+});
+
+/**
+ * Reads the slot timing of a chain with eras. If their slot lengths differ, it computes the time of slot 0 as if all
+ * slots had the current length.
+ */
+function ofEras(time: v.InferOutput<typeof inErasSchema>): ReportedSlots {
+  const eras = Object.entries(time.era_timings).filter(([first]) => Number(first) <= time.current_epoch);
+  const slotMs = eras.at(-1)?.[1].slot_duration_ms ?? null;
+  if (slotMs === null) return { slotMs, chainStartMs: time.genesis_time, slot: time.current_slot };
+  const shifts = eras.map(([first, { slot_duration_ms, slots_per_epoch }], index) => {
+    const epochs = Number(eras[index + 1]?.[0] ?? first) - Number(first);
+    return epochs * slots_per_epoch * (slot_duration_ms - slotMs);
+  });
+  return { slotMs, chainStartMs: shifts.reduce((sum, shift) => sum + shift, time.genesis_time) };
+}
+
+/** Reads both forms of `/time/info`. */
+export const slotsSchema: v.GenericSchema<unknown, ReportedSlots> = v.lazy((answer) =>
+  v.is(v.object({ era_timings: v.unknown() }), answer)
+    ? v.pipe(inErasSchema, v.transform(ofEras))
+    : v.pipe(
+        v.object({ slot_duration_ms: u64Schema, genesis_time_unix_ms: u64Schema }),
+        v.transform(
+          (time): ReportedSlots => ({ slotMs: time.slot_duration_ms, chainStartMs: time.genesis_time_unix_ms }),
+        ),
+      ),
+);
 
 const tipSchema = v.object({ lib: hex32Schema, tip: hex32Schema, slot: u64Schema, height: u64Schema });
 const stateSchema = v.picklist(["Online", "Bootstrapping"]);

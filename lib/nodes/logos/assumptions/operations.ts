@@ -6,8 +6,7 @@ import type { Act } from "../../../model/operations.ts";
 import { ACT_NAMES, PLAINEST, type PlainSender } from "../../../workloads/traffic/operations/plainest.ts";
 import { operationsClient } from "../transactions/acts.ts";
 import { type Assumption, allowing, type Bench, differs, needing, same, until } from "./bench.ts";
-import { naming, noteOf } from "./included.ts";
-import { deposit, inscription, noteIds, paying, transfer } from "./transactions.ts";
+import { deposit, inscription, naming, noteIds, noteOf, paying, transfer } from "./transactions.ts";
 
 async function senderFor(bench: Bench, pk: string): Promise<PlainSender> {
   const { leader, solo, signal } = bench;

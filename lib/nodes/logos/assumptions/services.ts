@@ -2,7 +2,6 @@
 
 import { must } from "../../../core/errors.ts";
 import { SERVICE_ROUTES } from "../api/service-client.ts";
-
 import {
   type Assumption,
   allowing,
@@ -21,8 +20,7 @@ import {
 } from "./bench.ts";
 import { finality, follows, grows, soloGrows } from "./chain.ts";
 import { providers } from "./files.ts";
-import { findIn, noteOf } from "./included.ts";
-import { balance, transfer } from "./transactions.ts";
+import { balance, findIn, noteOf, transfer } from "./transactions.ts";
 
 async function declarationOf(bench: Bench, node: string) {
   return (await bench.leader.client.declarations?.())?.find(({ zkId }) => zkId === keysOf(bench, node).zkId);

@@ -1,4 +1,5 @@
 import { CodedError, errorText } from "../../../core/errors.ts";
+import { COSTLY_PROOF_MS } from "../../../model/evidence/folds/proving.ts";
 import { Caller } from "../../client/caller.ts";
 import { createLogosClient, createLogosServices } from "../api/client.ts";
 import { readerOf } from "../chain-ledger.ts";
@@ -11,7 +12,9 @@ import {
   type Bench,
   type BenchNode,
   type BenchProcess,
+  FOLLOWER,
   keeperFor,
+  keysOf,
   type Site,
 } from "./bench.ts";
 import { genesis, info, OF_CHAIN, blocks as readsBlocks, slots, starts } from "./chain.ts";
@@ -182,4 +185,34 @@ export async function tryAll(
     tried.set(name, { name, usedBy: tried.get(name)?.usedBy ?? "steps", outcome: "differs", how });
   }
   return { assumptions: [...tried.values()], exchanges: [...exchanges.values()] };
+}
+
+/** The number of proofs to time. The fastest counts, because loading the keys and other processes only add delay. */
+const PROOFS = 4;
+const WITHIN_MS = 20_000;
+const RETRY_MS = 100;
+
+/**
+ * Returns the time of a wallet's proof in ms; undefined if the node makes none. It uses a node that makes no blocks.
+ */
+export async function timeOfProof(site: Site): Promise<number | undefined> {
+  const { follower, clock, signal } = site;
+  const { wallet } = createLogosClient(FOLLOWER, keptBy(keeperFor(site), FOLLOWER, follower.transport));
+  const key = keysOf(site, FOLLOWER).fees.public;
+  const times: number[] = [];
+  await follower.start();
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(WITHIN_MS)]);
+  while (times.length < PROOFS && Math.min(...times) >= COSTLY_PROOF_MS && !follower.exit()) {
+    const from = clock.now();
+    try {
+      await wallet?.prove?.(key, { signal: limited });
+      times.push(Math.round(clock.now() - from));
+    } catch (thrown) {
+      signal.throwIfAborted();
+      // Give up on other errors. The run itself reports a node that doesn't start or refuses the request.
+      if (!(thrown instanceof CodedError) || thrown.code !== "NR-NODE-UNREACHABLE") break;
+      await clock.sleep(RETRY_MS, signal);
+    }
+  }
+  return times.length > 0 ? Math.min(...times) : undefined;
 }

@@ -6,8 +6,7 @@ import { encodeInscription, encodeLedgerTx, type JsonNote } from "../../real/tra
 import { tagged } from "../../real/yaml.ts";
 import { DECLARE_OPCODE, type Declared, declarationOf, encodeDeclaration } from "../declarations.ts";
 import type { KeyedNode } from "../keys.ts";
-import { noteId } from "../transactions/note-id.ts";
-import { domainHash } from "../transactions/transaction.ts";
+import { domainHash, noteId } from "../transactions/transaction.ts";
 
 /** The format of a genesis block with open notes. */
 export interface GenesisForm {

@@ -20,9 +20,8 @@ import { keeperOf, type NoteScheme } from "../note-scheme.ts";
 import { type ActForms, type EncodedAct, encodeAct, type Listed, sizeOf, USUAL_FORMS } from "./act-encoding.ts";
 import { encodeSigned } from "./binary.ts";
 import { gasOf } from "./costs.ts";
-import { noteId, operationId, outputId } from "./note-id.ts";
 import { transferSchema } from "./operations.ts";
-import { headBytes, idOfTransaction } from "./transaction.ts";
+import { headBytes, idOfTransaction, noteId, operationId, outputId } from "./transaction.ts";
 
 /** A price rises by an eighth in an epoch, rounded up. This reserve covers four such rises. */
 export const reserved = (price: number) => 2 * price + 3;

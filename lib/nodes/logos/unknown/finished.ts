@@ -3,7 +3,7 @@
  * replaced.
  */
 
-import { readdir } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError, must } from "../../../core/errors.ts";
 import type { Binding } from "../../../model/backend/binding.ts";
@@ -15,10 +15,9 @@ import type { NetworkPlan } from "../../real/network.ts";
 import type { NodeDialect } from "../dialect.ts";
 import { placeConfig } from "../files/config.ts";
 import type { ChainFiles, ChainSource } from "../files/definition.ts";
-import { DEPLOYMENT_FILE, USER_FILE } from "../files/files.ts";
+import { DEPLOYMENT_FILE, keyedNodes, USER_FILE } from "../files/files.ts";
 import { NODE_DIALECTS } from "../generations/releases.ts";
-import { keyedNodes } from "../network.ts";
-import { parseYaml, patched, readText, valueAt, writeYaml } from "./document.ts";
+import { entriesOf, parseYaml, patched, readText, valueAt, writeYaml } from "./document.ts";
 
 const LAYOUT = `--node-files takes a folder with ${DEPLOYMENT_FILE} and a file for each node: node-1.yaml, node-2.yaml and so on.`;
 /**
@@ -107,4 +106,25 @@ function startOf(deployment: Json, path: string): number {
   throw new CodedError("NR-NODE-CONFIG", `${path} has no genesis block with a start time`, {
     hint: "Use the file that the node's genesis tool wrote, not its template.",
   });
+}
+
+const SECRET_KEYS = ["!Zk", "!Ed25519", "mnemonic", "passphrase"];
+
+/**
+ * Returns the secret keys in a folder of user-supplied node files, each under the name of the placeholder that replaces
+ * it in output.
+ */
+export async function secretsIn(folder: string): Promise<Record<string, string>> {
+  // If a file can't be read, the run refuses it later, before any node gets a copy.
+  const names = await readdir(folder).catch(() => []);
+  const read = async (name: string) => parseYaml(await readFile(join(folder, name), "utf8"), name);
+  const files = names
+    .filter((name) => /^(node|keystore)-\d+\.yaml$/.test(name))
+    .map((name) => read(name).catch(() => null));
+  const secrets = entriesOf(await Promise.all(files)).flatMap(([key, value]) =>
+    // Don't hide an all-zero key. It isn't secret, and hiding it would also hide the zero id of the genesis block's
+    // parent.
+    SECRET_KEYS.includes(key) && typeof value === "string" && /[^0]/.test(value) ? value : [],
+  );
+  return Object.fromEntries([...new Set(secrets)].map((secret, index) => [`NODE_FILES_${index + 1}_SECRET`, secret]));
 }

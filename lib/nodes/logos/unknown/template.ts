@@ -2,8 +2,16 @@ import { CodedError } from "../../../core/errors.ts";
 import { DEFAULT_BLEND, TESTNETS, testnetName } from "../../../model/node/chain-definition.ts";
 import type { Json } from "../../../model/plan.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
-import { BLEND_WORK, EASY_BLEND_WORK, fraction, minStakeOf, NO_BLEND, UNCLE_WINDOW } from "../files/deployment.ts";
-import { firstReward, rewardSettings } from "../mining.ts";
+import {
+  BLEND_WORK,
+  EASY_BLEND_WORK,
+  firstReward,
+  fraction,
+  minStakeOf,
+  NO_BLEND,
+  rewardSettings,
+  UNCLE_WINDOW,
+} from "../files/deployment.ts";
 import { LEARNING_RATE } from "../protocol.ts";
 import { valueAt, withValues } from "./document.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../../lib/core/errors.ts";
-import { keyedNodes, notesOf } from "../../../../lib/nodes/logos/network.ts";
+import { keyedNodes, notesOf } from "../../../../lib/nodes/logos/files/files.ts";
 import { SAMPLE } from "../../../../lib/nodes/logos/program.ts";
 import { ceremonyOf } from "../../../../lib/nodes/logos/unknown/ceremony.ts";
 import { findCheckout } from "../../../../lib/nodes/logos/unknown/checkout.ts";

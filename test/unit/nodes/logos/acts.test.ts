@@ -6,7 +6,7 @@ import { signerOf } from "../../../../lib/model/chain/keys.ts";
 import type { Act } from "../../../../lib/model/operations.ts";
 import { decodeBlock } from "../../../../lib/nodes/logos/api/decode.ts";
 import { encodeAct } from "../../../../lib/nodes/logos/transactions/act-encoding.ts";
-import { operationId, outputId } from "../../../../lib/nodes/logos/transactions/note-id.ts";
+import { operationId, outputId } from "../../../../lib/nodes/logos/transactions/transaction.ts";
 
 const id = (byte: string) => `${byte.repeat(31)}00`;
 const [pk, channel] = [id("01"), id("02")];

@@ -4,7 +4,7 @@ import type { Funding } from "../../../../lib/model/node/chain-ledger.ts";
 import type { LedgerEvent } from "../../../../lib/model/node/node-services.ts";
 import { decodeBlock } from "../../../../lib/nodes/logos/api/decode.ts";
 import { withFundings } from "../../../../lib/nodes/logos/transactions/fundings.ts";
-import { outputId } from "../../../../lib/nodes/logos/transactions/note-id.ts";
+import { outputId } from "../../../../lib/nodes/logos/transactions/transaction.ts";
 
 const id = (byte: string) => byte.repeat(31) + "00";
 const [TX, KEY, NOTE] = [id("aa"), id("bb"), id("cc")] as [string, string, string];

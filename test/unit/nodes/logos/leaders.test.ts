@@ -5,7 +5,7 @@ import { ZERO_ID } from "../../../../lib/model/chain/types.ts";
 import { epochSlots } from "../../../../lib/model/node/chain-definition.ts";
 import { nodeKeys } from "../../../../lib/nodes/logos/keys.ts";
 import { Leaders } from "../../../../lib/nodes/logos/leaders.ts";
-import { createdNotes } from "../../../../lib/nodes/logos/transactions/note-id.ts";
+import { createdNotes } from "../../../../lib/nodes/logos/transactions/transaction.ts";
 import { walletKeys } from "../../../../lib/nodes/logos/transactions/wallets.ts";
 import { elementFromHex, elementHex, elementOf, type KeyPair } from "../../../../lib/nodes/real/keys.ts";
 import { poseidon2 } from "../../../../lib/nodes/real/poseidon2.ts";

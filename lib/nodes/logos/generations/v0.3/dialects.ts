@@ -3,9 +3,8 @@ import type { Json } from "../../../../model/json.ts";
 import { merge } from "../../../merge.ts";
 import type { NetworkPlan } from "../../../real/network.ts";
 import type { Dialect } from "../../dialect.ts";
-import { commonParameters, uncleParameters } from "../../files/deployment.ts";
+import { commonParameters, firstReward, rewardSettings, uncleParameters } from "../../files/deployment.ts";
 import { type GenesisForm, genesisBlock } from "../../files/genesis.ts";
-import { firstReward, rewardSettings } from "../../mining.ts";
 import { AUGUST_2026, sdpByService, spellNanos } from "../v0.2/dialects.ts";
 
 export const FORM: GenesisForm = { isWide: false, root: "body_root", isVersioned: false, noteField: "service_note_id" };

@@ -6,9 +6,8 @@ import type { NetworkPlan } from "../../../real/network.ts";
 import { tagged, toYaml } from "../../../real/yaml.ts";
 import type { Dialect, KeyRing } from "../../dialect.ts";
 import { ECONOMY } from "../../economy.ts";
-import { blendSettingsOf, fraction, minStakeOf } from "../../files/deployment.ts";
+import { blendSettingsOf, firstReward, fraction, minStakeOf } from "../../files/deployment.ts";
 import { genesisBlock } from "../../files/genesis.ts";
-import { firstReward } from "../../mining.ts";
 import { eraParameters, FORM, V0_3_3 } from "../v0.3/dialects.ts";
 
 /** Writes the keystore as `init-config` does. The node derives its identity, its wallet and its key ids from it. */
