@@ -1,10 +1,8 @@
 import { hexToBytes } from "../../core/bytes.ts";
 import { Writer } from "../../model/chain/encoding.ts";
 import type { Hex32 } from "../../model/chain/types.ts";
-
 import { elementFromHex, elementHex } from "../real/keys.ts";
 import { FIELD } from "../real/poseidon2.ts";
-
 import type { KeyedNode } from "./keys.ts";
 import { blendAddressOf } from "./peering.ts";
 import { domainHash } from "./transactions/transaction.ts";
@@ -34,9 +32,9 @@ export function declarationOf({ bound, keys }: KeyedNode): Provider & { readonly
   };
 }
 
-/** Encodes the operation that declares a node, with its opcode. */
+/** Encodes the operation that declares a node, without its opcode. */
 export function encodeDeclaration(declared: Declared): Uint8Array {
-  const out = new Writer().u8(DECLARE_OPCODE).u8(BLEND_BYTE).bytes(encodeLocators(declared));
+  const out = new Writer().u8(BLEND_BYTE).bytes(encodeLocators(declared));
   return out.id(declared.provider_id).id(declared.zk_id).id(declared.note).finish();
 }
 

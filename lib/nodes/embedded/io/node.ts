@@ -96,7 +96,7 @@ export async function serveNode(
     appliedBlocks,
     da,
     answered,
-    connections: () => ({ ...transport.counts(), directions: transport.directions() }),
+    connections: () => transport.counts(),
     dial: (peer) => transport.addNeighbour(peer),
     roundTrips: (timeoutMs) => transport.roundTrips(timeoutMs),
     links: () => transport.links(),

@@ -6,7 +6,7 @@ import { encodeInscription, encodeLedgerTx, type JsonNote } from "../../real/tra
 import { tagged } from "../../real/yaml.ts";
 import { DECLARE_OPCODE, type Declared, declarationOf, encodeDeclaration } from "../declarations.ts";
 import type { KeyedNode } from "../keys.ts";
-import { domainHash, noteId } from "../transactions/transaction.ts";
+import { domainHash, idOfTransaction, noteId } from "../transactions/transaction.ts";
 
 /** The format of a genesis block with open notes. */
 export interface GenesisForm {
@@ -117,14 +117,11 @@ export function genesisRoots(
   declared: readonly Declared[],
   fork?: Hex32,
 ): Record<GenesisForm["root"], Hex32> {
-  const encoded = new Writer()
-    .u8(2 + declared.length)
-    .u8(0)
-    .bytes(encodeLedgerTx({ inputs: [], outputs: notes }))
-    .u8(17)
-    .bytes(encodeInscription(messageOf(hexToBytes(inscription))));
-  for (const one of declared) encoded.bytes(encodeDeclaration(one));
-  const tx = domainHash("MANTLE_TXHASH_V1", hexToBytes(fork ?? ""), encoded.finish());
+  const tx = idOfTransaction({ fork_digest: fork }, [
+    { opcode: 0, bytes: encodeLedgerTx({ inputs: [], outputs: notes }) },
+    { opcode: 17, bytes: encodeInscription(messageOf(hexToBytes(inscription))) },
+    ...declared.map((one) => ({ opcode: DECLARE_OPCODE, bytes: encodeDeclaration(one) })),
+  ]);
   return { block_root: tx, body_root: domainHash("BODY_ROOT_V1", Uint8Array.of(0), hexToBytes(tx)) };
 }
 

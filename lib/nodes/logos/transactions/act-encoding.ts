@@ -156,7 +156,7 @@ function encodeProvider(
   const locked = { locked_note_id: note.id, service_note_id: note.id };
   const owners = [note.pk, fields.zk_id];
   if (type === "declare") {
-    const bytes = encodeDeclaration({ ...fields, note: note.id }).subarray(1);
+    const bytes = encodeDeclaration({ ...fields, note: note.id });
     const payload = () => ({ service_type: "BN", ...fields, ...locked });
     return { opcode: 32, payload, bytes, owners, signer: provider };
   }

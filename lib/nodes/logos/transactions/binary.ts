@@ -4,17 +4,11 @@ import { CodedError } from "../../../core/errors.ts";
 import { Writer } from "../../../model/chain/encoding.ts";
 import type { EncodedAct } from "./act-encoding.ts";
 
-const bytes = v.union([
-  v.pipe(
-    v.string(),
-    v.regex(/^(?:[0-9a-f]{2})*$/),
-    v.transform((hex): Uint8Array => hexToBytes(hex)),
-  ),
-  v.pipe(
-    v.array(v.number()),
-    v.transform((list): Uint8Array => Uint8Array.from(list)),
-  ),
-]);
+const bytes = v.pipe(
+  v.string(),
+  v.regex(/^(?:[0-9a-f]{2})*$/),
+  v.transform((hex): Uint8Array => hexToBytes(hex)),
+);
 const zk = v.pipe(
   v.object({ pi_a: bytes, pi_b: bytes, pi_c: bytes }),
   v.transform(({ pi_a, pi_b, pi_c }) => concatBytes(pi_a, pi_b, pi_c)),

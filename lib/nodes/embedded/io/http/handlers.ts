@@ -23,7 +23,7 @@ export interface NodeParts {
   readonly finalBlocks: BlockStream<FinalBlock>;
   readonly appliedBlocks: BlockStream<AppliedBlock>;
   readonly da: DaTraffic;
-  connections(): ConnectionCounts & { readonly directions: ReadonlyMap<string, "inbound" | "outbound"> };
+  connections(): ConnectionCounts;
   /** Adds the peer as a neighbour. Returns true if that peer is already connected. */
   dial(peer: string): boolean;
   roundTrips(timeoutMs: number): Promise<Readonly<Record<string, number | null>>>;
@@ -141,10 +141,7 @@ export function createHandlers(node: NodeParts): Handlers {
 }
 
 /** Counts the connections to each subnetwork's members, by direction. */
-function balancerStats(
-  subnetworks: readonly (readonly string[])[],
-  directions: ReadonlyMap<string, "inbound" | "outbound">,
-) {
+function balancerStats(subnetworks: readonly (readonly string[])[], directions: ConnectionCounts["directions"]) {
   const stats = subnetworks.map((members, index) => {
     const count = (direction: string) => members.filter((member) => directions.get(member) === direction).length;
     return [String(index), { inbound: count("inbound"), outbound: count("outbound") }] as const;

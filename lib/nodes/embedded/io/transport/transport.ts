@@ -33,6 +33,8 @@ export interface ConnectionCounts {
   /** All connections, including those to nodes that aren't neighbours. */
   readonly connections: number;
   readonly pending: number;
+  /** The direction of the open connection to each peer. */
+  readonly directions: ReadonlyMap<string, "inbound" | "outbound">;
 }
 
 const CLEAR_LINK: LinkConditions = { delayMs: 0, jitterMs: 0, loss: 0, blocked: false };
@@ -125,12 +127,10 @@ export class PeerTransport {
   }
 
   counts(): ConnectionCounts {
-    return { peers: this.#gossiping.size, connections: this.#open.size, pending: this.#dialling.size };
-  }
-
-  /** Returns the direction of the open connection to each peer. */
-  directions(): ReadonlyMap<string, "inbound" | "outbound"> {
-    return new Map([...this.#open].map(([peer, { dialled }]) => [peer, dialled ? "outbound" : "inbound"] as const));
+    const directions = new Map(
+      [...this.#open].map(([peer, { dialled }]) => [peer, dialled ? "outbound" : "inbound"] as const),
+    );
+    return { peers: this.#gossiping.size, connections: this.#open.size, pending: this.#dialling.size, directions };
   }
 
   links(): Readonly<Record<string, LinkConditions>> {
