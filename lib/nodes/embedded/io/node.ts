@@ -6,13 +6,13 @@ import { randomStream } from "../../../core/random.ts";
 import { systemClock as clock, wallNow } from "../../../host/machine/system-clock.ts";
 import type { ApiPort } from "../../../model/chain/http/route.ts";
 import type { AppliedBlock, Genesis } from "../../../model/chain/types.ts";
-import type { Machine, Message } from "../machine/types.ts";
+import type { Machine } from "../machine/machine.ts";
+import type { Message } from "../machine/types.ts";
 import { createNodeMachine } from "../misbehaviour/create.ts";
 import { atStop } from "../misbehaviour/misbehaviour.ts";
-import { BlockStream } from "./block-stream.ts";
+import { BlockStream, type FinalBlock } from "./block-stream.ts";
 import { genesisOfConfig, machineConfig, type NodeConfig } from "./config.ts";
 import { DaTraffic } from "./da-traffic.ts";
-import type { FinalBlock } from "./final-blocks.ts";
 import { Dispatch } from "./http/dispatch.ts";
 import { createHandlers } from "./http/handlers.ts";
 import { serveHttp } from "./http/server.ts";
@@ -96,7 +96,7 @@ export async function serveNode(
     appliedBlocks,
     da,
     answered,
-    connections: () => ({ ...transport.counts(), directions: transport.directions() }),
+    connections: () => transport.counts(),
     dial: (peer) => transport.addNeighbour(peer),
     roundTrips: (timeoutMs) => transport.roundTrips(timeoutMs),
     links: () => transport.links(),

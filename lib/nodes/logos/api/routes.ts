@@ -3,41 +3,72 @@ import { count } from "../../../model/chain/http/routes.ts";
 import { hex32Schema, u64Schema } from "../../../model/chain/json.ts";
 import { type ChainInfo, type TxStatus, ZERO_ID } from "../../../model/chain/types.ts";
 import type { BlockOutline } from "../../../model/feed.ts";
+import type { ReportedSlots } from "../../../model/node/node-client.ts";
 import { get, post } from "../../real/client.ts";
-import { slotsSchema } from "../slots.ts";
+import { inscribeSchema, opSchema, transferSchema } from "../transactions/operations.ts";
 import { type InscribeOp, inscriptionId, type LogosOp } from "../transactions/transaction.ts";
+
+const inErasSchema = v.object({
+  genesis_time: v.pipe(v.string(), v.transform(Date.parse), v.finite()),
+  current_slot: u64Schema,
+  current_epoch: u64Schema,
+  /** The slot timing of each era, keyed by the era's first epoch. */
+  era_timings: v.record(
+    v.pipe(v.string(), v.digits()),
+    v.object({ slot_duration_ms: u64Schema, slots_per_epoch: u64Schema }),
+  ),
+});
+
+/**
+ * Reads the slot timing of a chain with eras. If their slot lengths differ, it computes the time of slot 0 as if all
+ * slots had the current length.
+ */
+function ofEras(time: v.InferOutput<typeof inErasSchema>): ReportedSlots {
+  const eras = Object.entries(time.era_timings).filter(([first]) => Number(first) <= time.current_epoch);
+  const slotMs = eras.at(-1)?.[1].slot_duration_ms ?? null;
+  if (slotMs === null) return { slotMs, chainStartMs: time.genesis_time, slot: time.current_slot };
+  const shifts = eras.map(([first, { slot_duration_ms, slots_per_epoch }], index) => {
+    const epochs = Number(eras[index + 1]?.[0] ?? first) - Number(first);
+    return epochs * slots_per_epoch * (slot_duration_ms - slotMs);
+  });
+  return { slotMs, chainStartMs: shifts.reduce((sum, shift) => sum + shift, time.genesis_time) };
+}
+
+/** Reads both forms of `/time/info`. */
+export const slotsSchema: v.GenericSchema<unknown, ReportedSlots> = v.lazy((answer) =>
+  v.is(v.object({ era_timings: v.unknown() }), answer)
+    ? v.pipe(inErasSchema, v.transform(ofEras))
+    : v.pipe(
+        v.object({ slot_duration_ms: u64Schema, genesis_time_unix_ms: u64Schema }),
+        v.transform(
+          (time): ReportedSlots => ({ slotMs: time.slot_duration_ms, chainStartMs: time.genesis_time_unix_ms }),
+        ),
+      ),
+);
 
 const tipSchema = v.object({ lib: hex32Schema, tip: hex32Schema, slot: u64Schema, height: u64Schema });
 const stateSchema = v.picklist(["Online", "Bootstrapping"]);
 const startedSchema = v.object({ Started: stateSchema });
 
-/** Reads the two older forms of a node's state, and the phase, which newer releases report beside the state. */
+/** Reads a node's state from the mode of release 0.2.0, or from the phase that later releases report beside it. */
 function readMode(mode: unknown, phase: unknown): ChainInfo["mode"] {
-  if (v.is(stateSchema, mode)) return mode;
   if (v.is(startedSchema, mode)) return mode.Started;
   if (mode === "AwaitingStart" || phase === "AwaitingGenesisTime") return "Bootstrapping";
   if (phase === "ProlongedBootstrapPeriod") return "Bootstrapping";
   return phase === "Following" ? "Online" : "Unknown";
 }
 
-/** Different releases report the chain's state in three different formats. */
-const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.union([
-  v.pipe(
-    v.object({
-      cryptarchia_info: v.object({ ...tipSchema.entries, state: v.optional(stateSchema) }),
-      mode: v.optional(v.unknown()),
-      phase: v.optional(v.unknown()),
-    }),
-    v.transform(({ cryptarchia_info: { state, ...tip }, mode, phase }) => ({
-      ...tip,
-      mode: state ?? readMode(mode, phase),
-    })),
-  ),
-  v.pipe(
-    v.object({ ...tipSchema.entries, mode: v.string() }),
-    v.transform(({ mode, ...tip }) => ({ ...tip, mode: readMode(mode, undefined) })),
-  ),
-]);
+const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.pipe(
+  v.object({
+    cryptarchia_info: v.object({ ...tipSchema.entries, state: v.optional(stateSchema) }),
+    mode: v.optional(v.unknown()),
+    phase: v.optional(v.unknown()),
+  }),
+  v.transform(({ cryptarchia_info: { state, ...tip }, mode, phase }) => ({
+    ...tip,
+    mode: state ?? readMode(mode, phase),
+  })),
+);
 
 /** The fields that no check reads are optional, so that a build without them can still be tested. */
 const networkSchema = v.object({
@@ -49,15 +80,6 @@ const networkSchema = v.object({
 });
 
 /** The summary of a block decodes only two kinds of operation: transfers and inscriptions. */
-const transferSchema = v.object({
-  inputs: v.array(hex32Schema),
-  outputs: v.array(v.object({ value: u64Schema, pk: hex32Schema })),
-});
-const inscribeSchema = v.object({
-  opcode: v.literal(17),
-  payload: v.object({ channel_id: hex32Schema, inscription: v.string(), parent: hex32Schema, signer: hex32Schema }),
-});
-
 const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
   v.object({
     header: v.object({
@@ -71,14 +93,7 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
         entropy_contribution: v.fallback(v.optional(hex32Schema), undefined),
       }),
     }),
-    transactions: v.array(
-      v.object({
-        mantle_tx: v.object({
-          hash: hex32Schema,
-          ops: v.array(v.object({ opcode: v.number(), payload: v.unknown() })),
-        }),
-      }),
-    ),
+    transactions: v.array(v.object({ mantle_tx: v.object({ hash: hex32Schema, ops: v.array(opSchema) }) })),
   }),
   v.transform(({ header, transactions }) => ({
     id: header.id,
@@ -96,7 +111,7 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
     txs: transactions.map(({ mantle_tx }) => mantle_tx.hash),
     messages: transactions.flatMap(({ mantle_tx }) =>
       mantle_tx.ops
-        .filter((op): op is InscribeOp => v.is(inscribeSchema, op))
+        .filter((op): op is InscribeOp => op.opcode === 17 && v.is(inscribeSchema, op.payload))
         .map((op) => ({ channel: op.payload.channel_id, id: inscriptionId(op), blob: null })),
     ),
   })),
