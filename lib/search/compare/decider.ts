@@ -12,7 +12,7 @@
  *    - `rules/compatibility.ts`: a mixed network, an upgrade or a rollback is broken if it fails twice, and the old
  *      build alone works.
  * 3. A question gets no runs while it has only come with a more telling one that is new, or is being confirmed
- *    (`symptoms.ts`). It gets them as soon as a run parts the two, or the other turns out to be old or accepted.
+ *    (`triage/bugs.ts`). It gets them as soon as a run parts the two, or the other turns out to be old or accepted.
  * 4. All other wanted runs are made, the cheapest proof first. Questions about one scenario share its runs.
  * 5. Whenever the search ends, each ruling with a state becomes an entry (`entries.ts`). A new entry fails the
  *    comparison, and an undecided one keeps it from passing (`outcome.ts`).

@@ -44,9 +44,7 @@ export function entriesFrom(questions: Questions, findings: readonly Finding[], 
     const entry = entryOf(question, findings, given);
     if (!entry) return [];
     if (entry.state === "in both") return sharedEntry(entry, question, questions) ?? [];
-    if (splits.includes(question)) return { ...entry, symptomOf: SPLIT };
-    const host = hostOf(question, observations, findings);
-    return host ? { ...entry, symptomOf: host.name } : entry;
+    return splits.includes(question) ? { ...entry, symptomOf: SPLIT } : entry;
   };
   const entries = [
     // List incompatibilities between the builds first, because they stop an operator from using the new build at all.
@@ -135,15 +133,6 @@ function sharedEntry(
   if (roleOf(observation.failure) !== "crash" || !question.isUnseenOnNew) return entry;
   const evidence = "only old nodes have shown it, so the new build may have fixed it";
   return { state: "unconfirmed", name, evidence, isPrivate: true };
-}
-
-/** Returns the question about the new finding that lists this failure as one of its symptoms, if any. */
-function hostOf(question: ObservationQuestion, all: readonly ObservationQuestion[], findings: readonly Finding[]) {
-  if (!question.observation.failure || findingOf(question.observation, findings)) return undefined;
-  const runOf = ({ openCases }: ObservationQuestion) => openCases[0]?.first;
-  return all.find(
-    (one) => findingOf(one.observation, findings) && one.state === "new" && runOf(one) === runOf(question),
-  );
 }
 
 /**

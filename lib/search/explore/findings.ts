@@ -5,7 +5,8 @@
  * 2. A bundle belongs to the finding that has its name, or else its key. Otherwise it opens a finding, whose scenario
  *    and page are written at once.
  * 3. If the run is a better start for shrinking than the finding's own run, it takes that one's place.
- * 4. Findings that have always come together count as one, until a run parts them (`company.ts`).
+ * 4. A finding that has only come with a more telling one is merged into it (`triage/bugs.ts`). It keeps its files, and
+ *    is evidence on the other's page. It isn't shrunk until a run parts them.
  *
  * Any finding that is left fails the search.
  */
@@ -14,6 +15,7 @@ import { dirname, relative, resolve } from "node:path";
 import { resolvedIfValid } from "../generate/planner.ts";
 import { withPlannedRestart } from "../shrink/planned-restart.ts";
 import { evidenceIn, FailureFile, freePath, isFinished, pageOf } from "../store/failure-file.ts";
+import { BugTable } from "../triage/bugs.ts";
 import type { Failure } from "../triage/failure.ts";
 import type { Compared } from "../triage/finding-page.ts";
 import { fileNamesFor, inWords } from "../triage/finding-title.ts";
@@ -23,12 +25,13 @@ import type { LeadResult } from "../triage/lead.ts";
 import { failedToStart } from "../triage/start-failure.ts";
 import type { Trigger } from "../triage/story.ts";
 import { type Bundle, beginsWith, bundlesOf, distanceOf, isEndedBy, isSymptomOf } from "../triage/symptoms.ts";
-import type { Trial } from "../trial.ts";
-import { Company, companionsIn } from "./company.ts";
+import { hasEndedEarly, isDecided, type Trial } from "../trial.ts";
 import { EarlierFindings } from "./earlier-findings.ts";
 import {
   addRun,
   addSymptoms,
+  companionsIn,
+  findHeads,
   type Group,
   hasOtherCrash,
   isBetterStart,
@@ -63,7 +66,8 @@ export class Findings {
   readonly #earlier: EarlierFindings;
   /** The bugs that trials have shown, including those marked with `.fail`. */
   readonly #seen = new Set<string>();
-  readonly #company = new Company();
+  readonly #table = new BugTable();
+  #trials = 0;
   /** For each bug, the names of the triggers that came before it in all its runs. */
   readonly #triggers = new Map<string, readonly string[]>();
   /** For each finding, the main finding under which the pages and the index list it. */
@@ -89,7 +93,8 @@ export class Findings {
 
   /** The findings by the names of their bugs, except those that were merged into another finding. */
   get groups(): ReadonlyMap<string, Group> {
-    const own = this.#all.filter((group) => this.#headOf(group) === group);
+    const heads = this.#findHeads();
+    const own = this.#all.filter((group) => !heads.has(group));
     return new Map(own.map((group) => [bugOf(group.file.failure), group]));
   }
 
@@ -113,23 +118,30 @@ export class Findings {
     return this.#all.find((group) => keyOf(group.file.failure) === keyOf(failure) && group.isNew === isNew);
   }
 
-  #headOf(group: Group): Group {
-    if (this.#options.against) return group;
-    return this.#company.headOf(group, this.#all, (other) => this.#ownSummaryOf(other).harm);
+  /** @param scenario absent unless the run was drawn at random, because only such runs tell how common a bug is */
+  #addToTable(trial: Trial, scenario?: string): void {
+    const isCutShort = hasEndedEarly(trial) || trial.isCutOff === true;
+    this.#table.add({ scenario, isCutShort }, this.#withStoredNames(trial).failures.map(keyOf));
   }
 
-  joinedTo(head: Group): readonly Group[] {
-    return this.#all.filter((group) => group !== head && this.#headOf(group) === head);
+  #findHeads(): ReadonlyMap<Group, Group> {
+    // A comparison merges its entries instead, because only it knows which findings are old.
+    const all = this.#options.against || this.#all.length < 2 ? [] : this.#all;
+    return findHeads(all, this.#table, (group) => this.#ownSummaryOf(group).harm);
+  }
+
+  joinedTo(head: Group, heads = this.#findHeads()): readonly Group[] {
+    return this.#all.filter((group) => heads.get(group) === head);
   }
 
   /** The findings that wait for shrinking. Likely root causes come first. */
   get unshrunk(): readonly Group[] {
     // Skip merged findings only on real nodes. Simulated runs are cheap, and which findings are shrunk must not depend
     // on the order in which trials end.
-    const isWorthIt = (group: Group) => group.isSimulated || this.#headOf(group) === group;
+    const heads = this.#findHeads();
     return this.#all
       .filter(({ mayShrink, isShrinking, file }) => mayShrink && !isShrinking && !file.isEdited)
-      .filter(isWorthIt)
+      .filter((group) => group.isSimulated || !heads.has(group))
       .sort((a, b) => distanceOf(a.file.failure) - distanceOf(b.file.failure));
   }
 
@@ -202,7 +214,7 @@ export class Findings {
   }
 
   add(trial: Trial, number: number): void {
-    this.#company.addTrial(this.#withStoredNames(trial));
+    this.#addToTable(trial, isDecided(trial) ? `trial ${++this.#trials}` : undefined);
     const bundles = this.bundlesOf(trial);
     for (const bundle of bundles) this.#add(bundle, trial, { number });
     for (const group of bundles.flatMap(({ main }) => this.#groupOf(main) ?? [])) this.#openStrangers(group);
@@ -243,10 +255,10 @@ export class Findings {
 
   /** Rewrites the pages of the findings that have gained or lost a merged finding since the last call. */
   #showJoins(): void {
-    const changed = new Set<string>();
+    const [changed, heads] = [new Set<string>(), this.#findHeads()];
     for (const group of this.#all) {
       const own = bugOf(group.file.failure);
-      const [before, now] = [this.#heads.get(own) ?? own, bugOf(this.#headOf(group).file.failure)];
+      const [before, now] = [this.#heads.get(own) ?? own, bugOf((heads.get(group) ?? group).file.failure)];
       this.#heads.set(own, now);
       if (now !== before) changed.add(before).add(now);
     }
@@ -261,7 +273,7 @@ export class Findings {
   addSaved(runs: readonly SavedRun[]): void {
     this.#savedRuns = runs;
     this.#earlier.add(runs);
-    for (const { trial } of runs) this.#company.addRun(this.#withStoredNames(trial));
+    for (const { trial } of runs) this.#addToTable(trial);
     for (const isOwn of [true, false]) {
       for (const { path, trial, bugs, known } of runs) {
         // If a file's `.fail` mark doesn't cover a failure, that failure has a different message and needs its own
@@ -393,8 +405,7 @@ export class Findings {
   }
 
   /** Returns the title of a finding, and the worst harm among it and the findings that were merged into it. */
-  summaryOf(group: Group): Summary {
-    const others = this.joinedTo(group);
+  summaryOf(group: Group, others = this.joinedTo(group)): Summary {
     // Include the failures of merged findings. They aren't shrunk, so only this finding's runs can show whether traffic
     // alone causes them, which makes them more harmful.
     const { title, harm } = this.#ownSummaryOf(group, furtherFailures(group, others));
@@ -464,11 +475,12 @@ export class Findings {
   }
 
   #writeIndex(): void {
+    const heads = this.#findHeads();
     const found = this.#all.map((group) => ({
-      ...this.summaryOf(group),
+      ...this.summaryOf(group, this.joinedTo(group, heads)),
       bug: bugOf(group.file.failure),
       isNew: group.isNew,
-      isJoined: this.#headOf(group) !== group,
+      isJoined: heads.has(group),
       path: group.file.path,
     }));
     this.#index.write({
@@ -494,7 +506,7 @@ export class Findings {
     const others = {
       wants: (trial: Trial) => this.#metWhileShrinking(trial).length > 0,
       add: (trial: Trial) => {
-        this.#company.addRun(this.#withStoredNames(trial));
+        this.#addToTable(trial);
         for (const bundle of this.#metWhileShrinking(trial))
           this.#add(bundle, trial, { number: (this.#groupOf(bundle.main) ?? group).trial ?? 0 });
         this.#showJoins();
@@ -517,7 +529,7 @@ export class Findings {
     group.symptoms.delete(bugOf(file.failure));
     this.#openStrangers(group);
     const linking = this.#all.filter((other) => other.file.evidence.otherBugs.includes(bugOf(file.failure)));
-    for (const changed of new Set([group, this.#headOf(group), ...linking]))
+    for (const changed of new Set([group, this.#findHeads().get(group) ?? group, ...linking]))
       if (changed.file.written) this.#writePage(changed);
     this.#writeIndex();
     this.#showJoins();

@@ -3,10 +3,12 @@
 import type { WrittenDocument } from "../../plan/written.ts";
 import { type FixedFault, faultsOf } from "../generate/document.ts";
 import { type FailureFile, isFinished, type PageFacts } from "../store/failure-file.ts";
+import type { BugTable } from "../triage/bugs.ts";
 import type { Failure } from "../triage/failure.ts";
 import type { Compared } from "../triage/finding-page.ts";
+import { type Harm, isPrivate, WORST_FIRST } from "../triage/harm.ts";
 import { bugOf, keyOf, restOf, roleOf, troubleOf } from "../triage/identity.ts";
-import type { Bundle } from "../triage/symptoms.ts";
+import { type Bundle, distanceOf } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import type { Shrunk } from "./shrinking.ts";
 
@@ -148,6 +150,35 @@ export function takeStrangers({ file, shrunk, byError, symptoms, kept, isSimulat
  */
 export function namesakesOf({ byMessage, file }: Group): Failure[] {
   return [...byMessage.keys()].sort().flatMap((rest) => (rest !== restOf(file.failure) && byMessage.get(rest)) || []);
+}
+
+/**
+ * Returns the keys of the bugs that occurred in a run of a shrunk scenario. Returns none if the scenario has neither
+ * traffic nor faults: its bug then occurs in every run, so occurring together with other bugs proves nothing.
+ */
+export function companionsIn(small: WrittenDocument, failures: readonly Failure[]): ReadonlySet<string> {
+  return new Set(small.workloads.length > 0 ? failures.map(keyOf) : []);
+}
+
+/**
+ * Maps each finding that is only a symptom to the finding that it belongs to. A security finding heads its group, so
+ * that no public page reveals it. Otherwise the finding that is closest to the root cause does.
+ */
+export function findHeads(all: readonly Group[], table: BugTable, harmOf: (group: Group) => Harm): Map<Group, Group> {
+  const symptoms = all.map((group) => {
+    const { file, isNew, companions, mayShrink } = group;
+    const { failure } = file;
+    const harm = harmOf(group);
+    const badness = WORST_FIRST.indexOf(harm);
+    const rank = WORST_FIRST.length * (isPrivate(harm) ? -1 : distanceOf(failure)) + badness;
+    const symptom = { name: keyOf(failure), role: roleOf(failure), isOld: !isNew, companions };
+    // Only shrinking can undo a wrong merge, so a finding that will never be shrunk takes no symptoms.
+    return { ...symptom, group, rank, mayHead: mayShrink || companions !== undefined };
+  });
+  const distance = ({ group }: { group: Group }) => distanceOf(group.file.failure);
+  const name = ({ group }: { group: Group }) => bugOf(group.file.failure);
+  symptoms.sort((a, b) => a.rank - b.rank || distance(a) - distance(b) || (name(a) < name(b) ? -1 : 1));
+  return new Map([...table.group(symptoms, (one) => one.mayHead)].map(([one, head]) => [one.group, head.group]));
 }
 
 export function messageOf({ trace, summary }: Failure): string {

@@ -239,6 +239,17 @@ test("a bug is merged only into a finding that occurred in all of the bug's tria
   }
 });
 
+test("a delay is merged into a failure that every trial with the delay has, unless shrinking parts them", async (t) => {
+  const [rule, delay] = [failure("a"), failure("late", { role: "symptom" })];
+  for (const needed of ["kill", "pause"]) {
+    const { findings, finish, names } = await search(t);
+    for (const [i, failures] of [[rule], [rule, delay], [], []].entries()) findings.add(ran(failures), i + 2);
+    assert.deepEqual(names(), ["a"]);
+    await finish((document) => [...(has(document, "kill") ? [rule] : []), ...(has(document, needed) ? [delay] : [])]);
+    assert.deepEqual(names(), needed === "kill" ? ["a"] : ["a", "late"]);
+  }
+});
+
 test("two findings don't merge if a trial has shown one without the other before they were shrunk", async (t) => {
   const { findings, finish, names } = await search(t);
   findings.add(ran([failure("b")]), 1);

@@ -16,6 +16,8 @@ const NAMES = {
   balance: "value GET /wallet balance",
   "stream rule": "finding chain-rules (final-stream-wrong)",
   "stream gap": "finding chain-rules (final-stream-gap)",
+  "still pending": "finding ledger (included-but-pending)",
+  "wrong count": "finding ledger (wrong-mempool-count)",
   contradiction: "finding no-contradiction",
   height: "value GET /cryptarchia/info height",
   length: "value GET /blocks",
@@ -44,6 +46,7 @@ function trialWith(shown: readonly Shown[]): Trial {
       ...caused({
         bug,
         role: roleOf(bug),
+        atMs: bug.startsWith("ledger") ? 1_000 : undefined,
         rule: bug === "no-contradiction" ? "false-statement" : /\((.*)\)/.exec(bug)?.[1],
       }),
     })),
@@ -143,4 +146,10 @@ test("a response mismatch that depends on the last final block is grouped with a
 test("a mismatch in the last final block is grouped with a violation of the finality depth, even if a shorter run shows only the mismatch", () => {
   const groups = groupsOf([["final list", "last final", "final depth"], ["last final"]]);
   assert.deepEqual(groups, { "last final": "final depth", "final list": "final depth" });
+});
+
+test("a rule violation is grouped with the cause that its rule names, however common both are, until a run shows it alone", () => {
+  const both: Shown[] = ["wrong count", "still pending"];
+  assert.deepEqual(groupsOf([both, both, ["still pending"]]), { "wrong count": "still pending" });
+  assert.deepEqual(groupsOf([both, both, ["wrong count"]]), {});
 });
