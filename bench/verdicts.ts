@@ -23,7 +23,7 @@ import type { SearchResult } from "../lib/cli/search/against.ts";
 import { entriesOf } from "../lib/search/compare/outcome.ts";
 import type { Entry } from "../lib/search/runs/entries.ts";
 import { isFinished } from "../lib/search/store/failure-file.ts";
-import { isAccepted } from "../lib/search/triage/observations.ts";
+import { isAccepted } from "../lib/search/triage/stored-names.ts";
 
 const { values, positionals: builds } = parseArgs({
   allowPositionals: true,

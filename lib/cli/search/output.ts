@@ -26,7 +26,8 @@ import { type Finding, findingsOf } from "../../search/page/findings.ts";
 import type { joinSearches } from "../../search/store/shard-results.ts";
 import { isPrivate } from "../../search/triage/harm.ts";
 import { checkOf } from "../../search/triage/identity.ts";
-import { findingNamed, isAccepted, nameOf } from "../../search/triage/observations.ts";
+import { findingNamed, nameOf } from "../../search/triage/observations.ts";
+import { isAccepted } from "../../search/triage/stored-names.ts";
 import { isVerbose } from "../notes.ts";
 import type { SearchResult } from "./against.ts";
 

@@ -5,7 +5,7 @@ import { counted, few } from "../../model/evidence/text.ts";
 import { applyRequest, type Ending } from "../../model/request.ts";
 import { VERDICTS_WORST_FIRST, type Verdict } from "../../model/verdict.ts";
 import { WORST_FIRST } from "../triage/harm.ts";
-import { currentName, isAccepted } from "../triage/observations.ts";
+import { currentName, isAccepted } from "../triage/stored-names.ts";
 import { ChangedCodeSchema, joinChangedCode } from "./changed-code.ts";
 import { type Entry, EntrySchema, STATES, type State, WAYS } from "./entry.ts";
 import { compareMetrics } from "./metrics.ts";

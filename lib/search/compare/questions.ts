@@ -9,7 +9,6 @@ import type { Failure } from "../triage/failure.ts";
 import { roleOf } from "../triage/identity.ts";
 import {
   findingOf,
-  isAccepted,
   isFault,
   nameOf,
   type Observation,
@@ -17,6 +16,7 @@ import {
   shownIn,
   wasJudged,
 } from "../triage/observations.ts";
+import { isAccepted } from "../triage/stored-names.ts";
 import type { Trial } from "../trial.ts";
 import { Decider, type DeciderOptions } from "./decider.ts";
 import { type Case, isSaved } from "./question.ts";

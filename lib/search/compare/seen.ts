@@ -10,7 +10,6 @@ import type { Side } from "../runs/entries.ts";
 import type { Table } from "../runs/table.ts";
 import { roleOf } from "../triage/identity.ts";
 import {
-  currentName,
   hasManyCauses,
   isFault,
   nameOf,
@@ -19,6 +18,7 @@ import {
   Shown,
   wasJudged,
 } from "../triage/observations.ts";
+import { currentName } from "../triage/stored-names.ts";
 import type { Rate, Trial } from "../trial.ts";
 import { type Case, isSaved } from "./question.ts";
 import { isAsFrequent } from "./rules/chance.ts";

@@ -6,7 +6,8 @@ import { untriedText } from "../explore/first-round.ts";
 import type { ExploreResult } from "../explore/results.ts";
 
 import type { Side } from "../runs/entries.ts";
-import { isAccepted, isFault } from "../triage/observations.ts";
+import { isFault } from "../triage/observations.ts";
+import { isAccepted } from "../triage/stored-names.ts";
 import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { entriesFrom, type Surroundings } from "./entries.ts";

@@ -7,7 +7,7 @@ import { type ListedBug, otherWays } from "../explore/bug-list.ts";
 import { type ExploreResult, type Row, rowsText, untestedForWording } from "../explore/results.ts";
 import { neverReached } from "../generate/coverage.ts";
 import { code, prose } from "../triage/markdown.ts";
-import { isAccepted } from "../triage/observations.ts";
+import { isAccepted } from "../triage/stored-names.ts";
 import { changedCodeText } from "./changed-code.ts";
 import { compareMetrics } from "./metrics.ts";
 import { comparedVerdict, type Entry, entriesOf, type Outcome, type State, symptomsOf, toAccept } from "./outcome.ts";

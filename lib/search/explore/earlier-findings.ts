@@ -2,7 +2,8 @@
 import { basename, relative } from "node:path";
 import type { StoredFinding } from "../store/memory.ts";
 import type { Failure } from "../triage/failure.ts";
-import { bugOf, keyOf, restOf, withFormerName } from "../triage/identity.ts";
+import { bugOf, keyOf, restOf } from "../triage/identity.ts";
+import { listNames } from "../triage/stored-names.ts";
 import type { FindingsOptions, SavedRun } from "./saved-scenarios.ts";
 
 export class EarlierFindings {
@@ -42,7 +43,7 @@ export class EarlierFindings {
 
   /** Returns true if a file was saved for this failure. */
   has(failure: Failure): boolean {
-    return withFormerName(failure).some((named) => this.records.has(bugOf(named)));
+    return listNames(failure).some((name) => this.records.has(name));
   }
 
   /**
@@ -72,7 +73,7 @@ export class EarlierFindings {
     // A `.fail` mark covers only the same full message, because one source line or custom check can fail for several
     // reasons.
     if (this.#markedRests.get(bugOf(failure))?.every((marked) => (marked ?? rest) !== rest)) return undefined;
-    const names = [...withFormerName(this.toldApart(failure)).map(bugOf), ...this.listing(failure)];
+    const names = [...listNames(this.toldApart(failure)), ...this.listing(failure)];
     return names.flatMap((name) => this.known.get(name) ?? [])[0];
   }
 }

@@ -13,8 +13,9 @@ import type { Queue } from "../runs/queue.ts";
 import { idOf } from "../runs/table.ts";
 import { clockInHeading, namedInHeading, wordsInHeading } from "../store/failure-file.ts";
 import type { Memory } from "../store/memory.ts";
-import { bugOf, STORED_MATCHES, withFormerName } from "../triage/identity.ts";
+import { bugOf } from "../triage/identity.ts";
 import { asStartError, failedToStart } from "../triage/start-failure.ts";
+import { listNames, STORED_MATCHES } from "../triage/stored-names.ts";
 import { mainFailures } from "../triage/symptoms.ts";
 import { asError, isDecided, type Trial } from "../trial.ts";
 import type { Job } from "../workers/protocol.ts";
@@ -118,7 +119,7 @@ function hasOtherNodes(found: readonly string[], now: readonly string[]): boolea
 export function savedRun(path: string, ran: Trial, options: FindingsOptions): SavedRun {
   const own = findingOf(path, ran, options);
   const failures = ran.failures.map((one) =>
-    own && one.identity && withFormerName(one).some((named) => bugOf(named) === own.alias)
+    own?.alias !== undefined && one.identity && listNames(one).includes(own.alias)
       ? { ...one, savedName: own.bug }
       : one,
   );

@@ -3,7 +3,7 @@
  */
 import { counted, longDuration } from "../../model/evidence/text.ts";
 import { type Content, html } from "../../report/page/markup.ts";
-import { nameInRuns } from "../triage/identity.ts";
+import { nameInRuns } from "../triage/stored-names.ts";
 import { badge, type Finding } from "./findings.ts";
 import type { History } from "./history.ts";
 

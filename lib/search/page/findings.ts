@@ -8,7 +8,8 @@ import { isFinished } from "../store/failure-file.ts";
 import type { JoinedSearch } from "../store/shard-results.ts";
 import { HARMS, isPrivate, WORST_FIRST } from "../triage/harm.ts";
 import { checkOf } from "../triage/identity.ts";
-import { findingNamed, isAccepted, nameOf } from "../triage/observations.ts";
+import { findingNamed, nameOf } from "../triage/observations.ts";
+import { isAccepted } from "../triage/stored-names.ts";
 
 /** Returns the address of a run's report; undefined if there is none. */
 export type LinkTo = (runFolder: string | null | undefined) => string | undefined;

@@ -12,7 +12,6 @@ import { type ActionClues, cluesOf } from "../generate/actions.ts";
 import {
   bugOf,
   checkOf,
-  formerBugOf,
   type Identified,
   isSameBug,
   type Panic,
@@ -23,10 +22,10 @@ import {
   troubleOf,
   variantName,
   variantOf,
-  withFormerName,
 } from "./identity.ts";
 import type { LogClues } from "./log-clues.ts";
 import type { Loss } from "./losses.ts";
+import { formerBugOf, withFormerName } from "./stored-names.ts";
 import type { Story } from "./story.ts";
 
 /** One way in which a run failed. */

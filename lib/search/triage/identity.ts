@@ -3,9 +3,8 @@
  *
  * - The *name* tells a bug from all others. Marks, comparisons and stored records use it, so it must never change.
  * - The *key* is the name without the bug's circumstances. Failures with the same key are one finding.
- * - The *former names* are those under which earlier versions stored the same bug.
  *
- * Code compares identities, and writes a name only to show or store it. Stored names are read only in this file.
+ * Code compares identities, and writes a name only to show or store it. `stored-names.ts` reads stored names.
  */
 
 import type { History } from "../../expectations/diagnosis/history.ts";
@@ -142,7 +141,7 @@ export function checkOf({ expectation, finding }: Pick<Identified, "expectation"
   return finding === "" ? expectation : `${expectation} (${finding})`;
 }
 
-const WITHOUT_RESTART = ", without a restart";
+export const WITHOUT_RESTART = ", without a restart";
 
 const AFTER: Readonly<Partial<Record<Effect, string>>> = {
   down: "a restart",
@@ -189,11 +188,11 @@ export function variantName(failure: Identified): string | undefined {
   return variant && `${checkOf(failure)}: ${variant.by === "way" ? variant.way : variant.rule}`;
 }
 
-function symptomKey(failure: Identified): string {
+export function symptomKey(failure: Identified): string {
   return troubleOf(failure)?.isAstray ? "a node goes astray" : checkOf(failure);
 }
 
-function symptomName(failure: Identified, warning: string | undefined): string {
+export function symptomName(failure: Identified, warning: string | undefined): string {
   const fault = troubleOf(failure)?.fault;
   const after = warning === undefined ? fault && AFTER[fault] : `"${warning}"`;
   return after ? `${symptomKey(failure)} after ${after}` : symptomKey(failure);
@@ -220,62 +219,6 @@ export function isSameBug(first: Identified, second: Identified): boolean {
 
 export function isSamePanic(first: Panic | undefined, second: Panic | undefined): boolean {
   return !!first && first.location === second?.location && first.start === second?.start && first.rest === second.rest;
-}
-
-/** Returns a failure with its current identity, and also with its identity in earlier versions if that differs. */
-export function withFormerName(failure: Identified): readonly Identified[] {
-  // Earlier versions didn't distinguish the different ways of breaking one rule.
-  const hasWay = variantOf(failure)?.by === "way";
-  const finding = hasWay ? failure.finding : failure.formerFinding;
-  if (finding === undefined) return [failure];
-  return [failure, { ...failure, finding, ...(variantOf(failure) && { identity: { kind: "rule" } }) }];
-}
-
-/** The identity of a bug in the record of a saved finding. */
-interface StoredIdentity {
-  readonly bug: string;
-  readonly alias?: string | undefined;
-  readonly rest?: string | undefined;
-  readonly knowsVariants?: true | undefined;
-}
-
-/** The ways in which a failure can match a saved finding of any version. The most certain comes first. */
-export const STORED_MATCHES: readonly ((stored: StoredIdentity, failure: Identified) => boolean)[] = [
-  ({ bug }, failure) => withFormerName(failure).map(bugOf).includes(bug),
-  // The first versions of nomos-run named a bug only after its check, without the variant.
-  ({ bug, alias, knowsVariants }, failure) =>
-    !knowsVariants && variantOf(failure) !== undefined && [bug, alias].includes(checkOf(failure)),
-  ({ bug }, failure) => roleOf(failure) === "symptom" && wasSymptomNamed(bug, failure),
-  // Match a panic that an edit of the node's source has moved to another line.
-  ({ bug, rest }, failure) =>
-    (rest === undefined || rest === restOf(failure)) &&
-    portable(bug) === portable(bugOf(failure)) &&
-    (!GENERIC_PANIC.test(bug) || namesError(bug, rest)),
-];
-
-/** The `unwrap` of a result quotes its error after the word "value", so its message is as specific as that error. */
-function namesError(bug: string, rest = ""): boolean {
-  return bug.includes("Result::unwrap(") && rest.startsWith("value ");
-}
-
-/** Returns the name that earlier versions gave the trouble of one node; undefined for any other failure. */
-export function formerBugOf(failure: Identified): string | undefined {
-  const trouble = troubleOf(failure);
-  return trouble && symptomName(failure, trouble.formerWarning);
-}
-
-/** Earlier versions named a symptom after its check if they found no node at fault, or else after another warning. */
-function wasSymptomNamed(stored: string, failure: Identified): boolean {
-  if ([checkOf(failure), formerBugOf(failure)].includes(stored)) return true;
-  // Earlier versions named bugs after this warning. The current version doesn't, because healthy nodes log it too.
-  return stored.startsWith(`${symptomKey(failure)} after "failed to fetch tip`);
-}
-
-/**
- * Returns a stored bug's name without the suffix for "no restart needed", which only a search adds and a run never has.
- */
-export function nameInRuns(stored: string): string {
-  return stored.replace(WITHOUT_RESTART, "");
 }
 
 /** Rust has these messages for a panic on any line, so only the line tells two such bugs apart. */

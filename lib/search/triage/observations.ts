@@ -4,19 +4,10 @@ import { wholeWords } from "../../model/evidence/text.ts";
 import { BROKEN, type Disagreement, type Fact } from "../observed.ts";
 import { hasEndedEarly, type Symptom, type Trial } from "../trial.ts";
 import type { Failure } from "./failure.ts";
-import {
-  bugOf,
-  crashOf,
-  detailsOf,
-  GENERIC_PANIC,
-  leadingFolders,
-  nameInRuns,
-  panicOf,
-  portable,
-  roleOf,
-} from "./identity.ts";
+import { bugOf, crashOf, detailsOf, GENERIC_PANIC, leadingFolders, panicOf, portable, roleOf } from "./identity.ts";
 import type { Lead } from "./lead.ts";
 import { exceeds } from "./losses.ts";
+import { nameInRuns } from "./stored-names.ts";
 import { mainFailures } from "./symptoms.ts";
 
 export interface Observation {
@@ -54,23 +45,6 @@ export function hasManyCauses(observation: Observation): boolean {
   const crash = crashOf(failure);
   const isSilentCrash = crash?.kind === "exit" && crash.said === "";
   return isFault(observation) && (topic === "operation" || isDelay || isSilentCrash || GENERIC_PANIC.test(subject));
-}
-
-/** Updates a name from older pipelines and records, which say `known fault` for `known bug`. */
-export function currentName(stored: string): string {
-  return stored.replace(/^known fault\b/, "known bug");
-}
-
-export function isAccepted(written: string, accept: readonly string[]): boolean {
-  const name = currentName(written);
-  // An accepted name also matches its more specific variants, so that names from earlier versions still work.
-  const covers = (one: string) =>
-    name === one ||
-    (one.startsWith("finding ") && name.startsWith(`${one} [`)) ||
-    (/^finding (?!panic$)[\w-]+( \(.*\))?$/.test(one) && name.startsWith(`${one}: `));
-  return accept
-    .map(currentName)
-    .some((one) => (/[*…]$/.test(one) ? name.startsWith(one.replace(/\*$/, "")) : covers(one)));
 }
 
 export function findingNamed(bug: string, rest?: string): Observation {

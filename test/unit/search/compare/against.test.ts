@@ -14,7 +14,8 @@ import {
   toAccept,
 } from "../../../../lib/search/compare/outcome.ts";
 import { briefRows, comparisonPage } from "../../../../lib/search/compare/text.ts";
-import { findingNamed, isAccepted } from "../../../../lib/search/triage/observations.ts";
+import { findingNamed } from "../../../../lib/search/triage/observations.ts";
+import { isAccepted } from "../../../../lib/search/triage/stored-names.ts";
 import { scratch } from "../../../support/program.ts";
 
 const shareOf = (rounds: number, holds: () => boolean) => Array.from({ length: rounds }).filter(holds).length / rounds;

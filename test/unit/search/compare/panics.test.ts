@@ -4,7 +4,8 @@ import { foldHistory } from "../../../../lib/expectations/diagnosis/fold-history
 import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts";
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import { failuresOf } from "../../../../lib/search/triage/failure.ts";
-import { isAccepted, nameOf, observationsOf, recallable, showing } from "../../../../lib/search/triage/observations.ts";
+import { nameOf, observationsOf, recallable, showing } from "../../../../lib/search/triage/observations.ts";
+import { isAccepted } from "../../../../lib/search/triage/stored-names.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { planOf, Recording } from "../../../support/recording.ts";
 

@@ -9,9 +9,10 @@ import type { JudgedExpectation } from "../../../../lib/runner/record/judged.ts"
 import { traced } from "../../../../lib/search/triage/causes.ts";
 import { type Failure, failuresOf, isSame } from "../../../../lib/search/triage/failure.ts";
 import { fileNamesFor, inWords, titleOf } from "../../../../lib/search/triage/finding-title.ts";
-import { bugOf, withFormerName } from "../../../../lib/search/triage/identity.ts";
-import { findingOf, isAccepted, nameOf } from "../../../../lib/search/triage/observations.ts";
+import { bugOf } from "../../../../lib/search/triage/identity.ts";
+import { findingOf, nameOf } from "../../../../lib/search/triage/observations.ts";
 import { stepsInWords } from "../../../../lib/search/triage/steps-in-words.ts";
+import { isAccepted, withFormerName } from "../../../../lib/search/triage/stored-names.ts";
 import type { Trigger } from "../../../../lib/search/triage/story.ts";
 import { bundlesOf } from "../../../../lib/search/triage/symptoms.ts";
 import { astray, caused } from "../../../support/failures.ts";
