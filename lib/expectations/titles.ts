@@ -8,7 +8,7 @@ import type { Violation } from "../model/verdict.ts";
 /** The title of a violation. Its wording is the same in every run. */
 export interface Named {
   readonly title: string;
-  /** The signature of the violation or failure, which is part of a bug's stored name. */
+  /** The signature of the violation, which is part of a bug's stored name. */
   readonly way?: string | undefined;
   readonly isPeriodic?: true | undefined;
 }
@@ -80,13 +80,6 @@ export function offBy(said: unknown, due: unknown): "too high" | "too low" | "wr
   return Number(said) > Number(due) ? "too high" : Number(said) < Number(due) ? "too low" : "wrong";
 }
 
-const CONTRADICTIONS = {
-  height: "a node reports a wrong height for its tip",
-  slot: "a node reports a wrong slot for its tip",
-  lib: "a node reports a last final block that doesn't fit its tip",
-  block: "a node reports a tip whose blocks it doesn't have",
-};
-
 const CONSERVATION: Readonly<Record<string, string>> = {
   wrongBalances: "a node reports a balance that doesn't follow from its chain",
   violations: "the chain has an invalid transfer",
@@ -94,15 +87,8 @@ const CONSERVATION: Readonly<Record<string, string>> = {
 };
 
 /** Title functions for the checks that can fail without a violation. Each function gets the kind of the finding. */
-const OF_CHECKS: Readonly<
-  Record<string, (finding: string, events: readonly RunEvent[]) => string | Named | undefined>
-> = {
-  "no-contradiction"(finding, events) {
-    if (finding === "equivocations") return "a leader signs two blocks for one slot";
-    // Name the failure after the first contradiction, because later ones tend to follow from it.
-    const first = events.find((event) => event.type === "node.contradiction");
-    return first && { title: CONTRADICTIONS[first.about], way: first.about };
-  },
+const OF_CHECKS: Readonly<Record<string, (finding: string, events: readonly RunEvent[]) => string | undefined>> = {
+  "no-contradiction": (finding) => (finding === "equivocations" ? "a leader signs two blocks for one slot" : undefined),
   "no-unexpected-exit"(finding, events) {
     // Keep only whole words, because `finding` may have been cut off at 100 characters.
     if (finding !== "silence") return `a node ends by itself (${wholeWords(finding, 99)})`;
@@ -122,11 +108,10 @@ const OF_CHECKS: Readonly<
 };
 
 /**
- * Names a built-in check's failure that has no violation. A finding without a title of its own is taken as a metric
+ * Returns the title of a built-in check's failure that has no violation. A finding without a title of its own is taken as a metric
  * that broke its limit.
  */
-export function nameFailure(check: string, finding: string, events: readonly RunEvent[]): Named {
+export function describeFailure(check: string, finding: string, events: readonly RunEvent[]): string {
   const title = finding === "" ? `the check ${check} fails` : `the figure "${finding}" breaks its limit`;
-  const named = OF_CHECKS[check]?.(finding, events) ?? title;
-  return typeof named === "string" ? { title: named } : named;
+  return OF_CHECKS[check]?.(finding, events) ?? title;
 }

@@ -20,7 +20,7 @@ import type { Cause, History } from "../../expectations/diagnosis/history.ts";
 import type { Logged } from "../../expectations/diagnosis/warnings.ts";
 import { separateViolations } from "../../expectations/judging/classify.ts";
 import { failingExits } from "../../expectations/no-unexpected-exit.ts";
-import { type Named, nameFailure, panicTitle, quoted, refusalIn } from "../../expectations/titles.ts";
+import { describeFailure, type Named, panicTitle, quoted, refusalIn } from "../../expectations/titles.ts";
 import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { findWindow } from "../../model/evidence/folds/window.ts";
 import { GRACES } from "../../model/evidence/graces.ts";
@@ -257,12 +257,7 @@ function withEvidence({ identity, shownBy, ...found }: Traced, own: Case): Failu
 
   const isAnswer = role === "proof" && Number(violation?.fields["status"]) >= 400;
   const crash = violation && crashBehind(violation, remains);
-  // A check that fails as a whole has no violation for this failure, unless one of its violations has the same signature.
-  const variant = variantOf(failure);
-  const hasWay = ({ kind, fields }: Violation) =>
-    variant?.by === "way" && findRule(kind)?.signature?.(fields) === variant.way;
-  const shown = violation ? alike : (judged.violations ?? []).filter(hasWay);
-  const loss = lossIn(shown, remains.history);
+  const loss = lossIn(alike, remains.history);
   const texts = separateViolations(judged) ? violations.map(({ text }) => text) : judged.findings;
   return {
     ...failure,
@@ -270,7 +265,7 @@ function withEvidence({ identity, shownBy, ...found }: Traced, own: Case): Failu
     ...((actions || busy.length > 0) && { actions: { ...actions, alike: ofSiblings, busy } }),
     trace: {
       ...found,
-      ...(shown[0] && factsOf(violation ?? shown[0])),
+      ...(violation && factsOf(violation)),
       ...(loss && { loss }),
       ...(isAnswer && { answers: alike.map(answerName) }),
       ...(crash && { endedBy: panicOf(crash) }),
@@ -344,9 +339,8 @@ function named(
     };
   }
   const end = brokenEnd(judged, finding);
-  const ofRange: Named | undefined = end && { title: `the figure "${finding}" is ${end}`, way: end };
-  const { way, ...words } =
-    (violation && nameViolation(violation)) ?? ofRange ?? nameFailure(judged.kind, finding, remains.events);
+  const title = end ? `the figure "${finding}" is ${end}` : describeFailure(judged.kind, finding, remains.events);
+  const { way, ...words }: Named = (violation && nameViolation(violation)) ?? { title, way: end };
   const refusal = violation && refusalIn(violation.fields);
   if (refusal !== undefined) {
     const status = Number(violation?.fields["status"]);

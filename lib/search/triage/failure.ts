@@ -187,7 +187,9 @@ export function violationsOf(
   recorded: Pick<Evidence, "plan" | "events">,
 ): readonly Violation[] {
   const { rules, results: { kindsOfViolation } = {} } = BUILT_IN_EXPECTATIONS.get(judged.kind) ?? {};
-  const all = unexplained({ ...judged, violations: separateViolations(judged) }, recorded);
+  // Signatures tell bugs apart even if their check fails as a whole.
+  const signed = judged.violations?.filter(({ kind }) => rules?.[kind]?.signature && rules[kind].metric === finding);
+  const all = unexplained({ ...judged, violations: separateViolations(judged) ?? signed ?? [] }, recorded);
   if (kindsOfViolation)
     return all.filter((one) => kindsOfViolation({ ...judged, violations: [one] }, recorded).includes(finding));
   const limit = brokenLimits(judged).find(({ name }) => name === finding);

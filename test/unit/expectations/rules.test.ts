@@ -40,7 +40,6 @@ test("every rule has an explanation, and a title unless it is a warning or stand
     "chain-discarded",
     "endpoint-too-slow",
     "equivocation",
-    "false-statement",
     "final-block-lost",
     "invalid-transfer",
     "limit-too-low",

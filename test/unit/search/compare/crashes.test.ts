@@ -236,6 +236,20 @@ test("blocks that a full disk has lost are one bug, whether the node still repor
     assert.equal(stateOf(mine, old), "new", why);
 });
 
+test("a false statement of the old build doesn't hide another one that the new build makes after it", (t) => {
+  const stating = (...abouts: ("slot" | "height")[]) => {
+    const run = booted();
+    for (const about of abouts) run.at(41_500, "node.contradiction", { node, about, tip: "40", said: "4", seen: "" });
+    return judged(t, run);
+  };
+  const both = stating("slot", "height", "slot");
+  assert.deepEqual(
+    namesIn(both),
+    ["slot", "height"].map((about) => `finding no-contradiction (contradictions): ${about}`),
+  );
+  assert.equal(bundlesOf(both.failures).length, 1, "a search still makes one finding of them");
+});
+
 test("the old build's loss on a full disk excuses neither a much greater loss, nor the loss of stored blocks", (t) => {
   const stateWith = (mine: number, old: number) => stateOf(fallingTo(t, mine), fallingTo(t, old));
   assert.deepEqual([stateWith(20, 38), stateWith(10, 20)], ["new", "new"]);

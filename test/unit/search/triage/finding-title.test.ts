@@ -59,7 +59,7 @@ test("every kind of violation has a short title without numbers", () => {
   assert.ok(kinds.length > 70, `only ${kinds.length} kinds were read`);
   // These kinds of violation need no title of their own, because they stand for the failure of a whole check.
   const ofChecks = [
-    ...["silence", "standstill", "step-failed", "unexpected-exit", "not-ready", "equivocation", "false-statement"],
+    ...["silence", "standstill", "step-failed", "unexpected-exit", "not-ready", "equivocation"],
     ...["invalid-transfer", "balance-mismatch", "mempool-not-empty", "log-rule-broken", "usage-too-high"],
     ...["threshold-broken", "node-behind", "endpoint-too-slow", "limit-too-low", "series-beyond-limit"],
     ...["start-failed", "chain-discarded", "final-block-lost", "blocks-missed", "blocks-late"],
@@ -73,17 +73,17 @@ test("every kind of violation has a short title without numbers", () => {
 test("a finding's title has the details that tell bugs apart, but none that are specific to one run", () => {
   const said = `{"code":500,"message":"Item 0x${"ab".repeat(32)} is already there"}`;
   const panic = { location: "ledger/src/lib.rs:7:1", message: `no block ${"ab".repeat(32)} at validator-2\nmore` };
-  const contradiction = { node, about: "height", tip: "ab", said: "6", seen: "24" } as const;
+  const contradiction = violation("false-statement", { about: "height", said: "6", seen: "24" });
   assert.deepEqual(
     titlesOf([
       ...failuresIn("odd-requests", { violations: [violation("status-5xx", { route: "POST /a", status: 500, said })] }),
       ...failuresIn("log-errors", { violations: [violation("panic", panic)] }),
       ...failuresIn("log-errors", { violations: [violation("log-error", { template: "can't send # to #" })] }),
-      ...failuresIn(
-        "no-contradiction",
-        { figures: { contradictions: 1 }, limits: { contradictions: 0 } },
-        new Recording(plan).at(1_000, "node.contradiction", contradiction),
-      ),
+      ...failuresIn("no-contradiction", {
+        figures: { contradictions: 1 },
+        limits: { contradictions: 0 },
+        violations: [contradiction],
+      }),
       ...failuresIn("keep-up", { figures: { behind: 1 } }),
       ...failuresIn("resources", { figures: { residentMiB: 9 }, limits: { maxResidentMiB: 5 } }),
     ]),
