@@ -10,7 +10,7 @@ import { roleOf } from "../triage/identity.ts";
 import {
   findingOf,
   isFault,
-  nameOf,
+  listFailures,
   type Observation,
   observationsOf,
   shownIn,
@@ -234,8 +234,8 @@ export class Questions {
 }
 
 /** Returns true if a run's nodes have this crash only while they load their chain after a restart. */
-function comesWhileLoading({ failures }: Trial, crash: Observation): boolean {
-  return failures
-    .filter((one) => nameOf(findingOf(one)) === nameOf(crash))
-    .every(({ trace }) => (trace?.atMs ?? Infinity) - (trace?.story?.restartedAt ?? -Infinity) <= LOAD_MS);
+function comesWhileLoading(trial: Trial, crash: Observation): boolean {
+  return listFailures(trial, crash).every(
+    ({ trace }) => (trace?.atMs ?? Infinity) - (trace?.story?.restartedAt ?? -Infinity) <= LOAD_MS,
+  );
 }

@@ -1,6 +1,7 @@
 /** Remembers what each build has shown, and decides which runs of the old build also count for other scenarios. */
 
 import { getOrMake } from "../../core/get-or-make.ts";
+import { compatibility } from "../../expectations/compatibility.ts";
 import { isLikelyIn } from "../../expectations/judging/known-faults.ts";
 import type { EventData } from "../../model/events/events.ts";
 import type { KnownFault } from "../../model/node/known-fault.ts";
@@ -58,6 +59,8 @@ export class Seen {
   readonly by: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   /** The names of the bugs with a single cause that the old build has shown, for the results of other shards. */
   readonly oldFaults = new Set<string>();
+  /** What the networks of both builds have shown that passed the check `compatibility`. */
+  readonly whileCompatible = new Shown();
   readonly wording = new Wording();
   /** What the old build has shown in the saved scenarios that have the same environment variables as this search. */
   readonly #inSaved = new Shown();
@@ -94,6 +97,7 @@ export class Seen {
       return;
     }
     this.by[side].add(trial);
+    if (side === "mixed" && trial.run?.coverage.sometimes[compatibility.kind]) this.whileCompatible.add(trial);
     if (wasJudged(trial)) this.#often[side].add(scenario.id, recallable(trial).map(nameOf));
     for (const one of side === "old" ? recallable(trial) : []) if (!hasManyCauses(one)) this.oldFaults.add(nameOf(one));
   }

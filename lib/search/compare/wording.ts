@@ -58,6 +58,12 @@ export function buildLogging(trial: Trial, stem: string | undefined): "old" | "n
   return builds.size === 1 ? (builds.has(true) ? "new" : "old") : undefined;
 }
 
+/** Returns the build of each node that has a failure. A node that isn't known to be new may be old. */
+export function listBuilds({ trace }: Failure, { run }: Trial): ("old" | "new")[] {
+  const nodes = [trace?.node ?? "", ...(trace?.otherNodes ?? [])];
+  return nodes.map((node) => (run?.observed?.newNodes.includes(node) ? "new" : "old"));
+}
+
 /**
  * Returns the requests that each build answered with an error. Failed checks of a run with both builds are left out,
  * because they don't say which build answered.

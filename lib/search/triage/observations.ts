@@ -2,11 +2,10 @@
 
 import { wholeWords } from "../../model/evidence/text.ts";
 import { BROKEN, type Disagreement, type Fact } from "../observed.ts";
-import { hasEndedEarly, type Symptom, type Trial } from "../trial.ts";
+import type { Trial } from "../trial.ts";
 import type { Failure } from "./failure.ts";
 import { bugOf, crashOf, detailsOf, GENERIC_PANIC, leadingFolders, panicOf, portable, roleOf } from "./identity.ts";
 import type { Lead } from "./lead.ts";
-import { exceeds } from "./losses.ts";
 import { nameInRuns } from "./stored-names.ts";
 import { mainFailures } from "./symptoms.ts";
 
@@ -54,6 +53,12 @@ export function findingNamed(bug: string, rest?: string): Observation {
 export function findingOf(failure: Failure): Observation {
   const { identity } = failure;
   return { ...findingNamed(bugOf(failure), identity?.kind === "panic" ? identity.rest : undefined), failure };
+}
+
+/** Returns the failures of a run that have an observation's name. */
+export function listFailures({ failures }: Trial, observation: Observation): Failure[] {
+  const name = nameOf(observation);
+  return failures.filter((one) => nameOf(findingOf(one)) === name);
 }
 
 export function leadSubject({ id }: Pick<Lead, "id">): Observation {
@@ -119,39 +124,4 @@ export function shownIn(trial: Trial): Shown {
 /** Returns false if the run didn't start, was interrupted or ended with an error. */
 export function wasJudged({ run, verdict }: Trial): boolean {
   return run !== undefined && verdict !== "error" && verdict !== "interrupted";
-}
-
-/**
- * Returns true if `trial` has a panic with a common message on fewer source lines than `first` has. An edit can move a
- * panic but can't merge two, so `trial` lacks one of them.
- */
-function lacksPlaceOf(observation: Observation, trial: Trial, first: Trial): boolean {
-  if (!observation.failure || !GENERIC_PANIC.test(observation.subject)) return false;
-  const placesIn = ({ failures }: Trial) =>
-    new Set(failures.filter((one) => nameOf(findingOf(one)) === nameOf(observation)).map(bugOf));
-  return placesIn(trial).size < placesIn(first).size;
-}
-
-/** Returns true if `trial` has lost blocks after a full disk, but so few that it lacks the bug which `first` shows. */
-export function losesLess(observation: Observation, trial: Trial, first: Trial): boolean {
-  const others = trial.failures.flatMap(({ trace }) => trace?.loss ?? []);
-  return first.failures.some(
-    (one) => one.trace?.loss && nameOf(findingOf(one)) === nameOf(observation) && exceeds(one.trace.loss, others),
-  );
-}
-
-/** Returns a test of whether a run shows an observation. @param first the run that showed the observation first */
-export function showing(observation: Observation, first: Trial): Symptom {
-  return (trial) => {
-    const shown = shownIn(trial);
-    if (shown.has(observation))
-      return !lacksPlaceOf(observation, trial, first) && !losesLess(observation, trial, first);
-    if (observation.value !== "") return shown.of(observation).length > 0 ? false : undefined;
-    if (!wasJudged(trial) || trial.run?.coverage.undecided.includes(observation.failure?.expectation ?? ""))
-      return undefined;
-    // If the same failure ended both runs early, they had the same chance to show the observation.
-    const endsAlike = () =>
-      hasEndedEarly(first) && mainFailures(trial.failures).every((one) => shownIn(first).has(findingOf(one)));
-    return !hasEndedEarly(trial) || endsAlike() ? false : undefined;
-  };
 }

@@ -19,16 +19,7 @@ import type { Side } from "../../runs/entries.ts";
 import type { Scenario, Table } from "../../runs/table.ts";
 import type { Failure } from "../../triage/failure.ts";
 import { bugOf, roleOf } from "../../triage/identity.ts";
-import {
-  findingOf,
-  hasManyCauses,
-  isFault,
-  losesLess,
-  nameOf,
-  type Observation,
-  showing,
-  shownIn,
-} from "../../triage/observations.ts";
+import { hasManyCauses, isFault, listFailures, nameOf, type Observation, shownIn } from "../../triage/observations.ts";
 import { type Trial, tallyOf } from "../../trial.ts";
 import { FIELD_SEPARATOR, routeIn } from "../answers.ts";
 import type { State } from "../entry.ts";
@@ -37,7 +28,7 @@ import { ALONE } from "../scenarios.ts";
 import { ENOUGH_SHARED, type Seen } from "../seen.ts";
 import { causesSplit } from "../split.ts";
 import { observationTitle, REASON_CHARACTERS } from "../titles.ts";
-import { answersAlike, type Wording } from "../wording.ts";
+import { listBuilds, type Wording } from "../wording.ts";
 import {
   type Counts,
   isAsFrequent,
@@ -49,7 +40,7 @@ import {
   runsToProve,
   USUAL_PROOF_RUNS,
 } from "./chance.ts";
-import { isOfOldNode, losesWritesAlike } from "./old-bugs.ts";
+import { isOfOldNode, showing, showingAlike } from "./old-bugs.ts";
 
 /** The evidence for deciding whether an observation is new, besides the runs of the scenarios that showed it. */
 export interface Background {
@@ -117,17 +108,6 @@ function hasRateOfOld(cases: readonly Counts[]): boolean {
   return isAsFrequent(
     { failed: shared, runs: shared + sumBy(cases, ({ controls }) => controls) },
     { failed: sumBy(cases, ({ hits }) => hits + 1), runs: sumBy(cases, ({ repeats }) => repeats + 1) },
-  );
-}
-
-/**
- * Returns true if the old build alone shows a bug that explains why a mixed run failed the check `compatibility`. That
- * check can't fail in a network of one build, so this looks for a failure that both runs share: a node that an old bug
- * has broken also misses the other build's blocks.
- */
-function breaksNodeAlike({ failure }: Observation, first: Trial, control: Trial): boolean {
-  return (
-    failure?.expectation === compatibility.kind && control.failures.some((own) => shownIn(first).has(findingOf(own)))
   );
 }
 
@@ -283,19 +263,9 @@ export class ObservationQuestion implements Question {
     const all = this.#cases.map((found) => {
       const { scenario, first } = found;
       const shows = showing(observation, first);
-      // A source file can have two panics with the same common message. A panic isn't new if the other build has it on
-      // the same line.
-      const showsAlike = (trial: Trial) =>
-        breaksNodeAlike(observation, first, trial) ||
-        losesWritesAlike(observation, trial) ||
-        trial.failures.some((one) => observationKey(side, findingOf(one)) === observationKey(side, observation)) ||
-        trial.failures.some((one) => seen.wording.isAlikeButForWords(one, observation.failure)) ||
-        answersAlike(trial, otherSide, observation) ||
-        shows(trial);
       const repeats = table.resultsOf(scenario, side).filter((trial) => trial !== first);
       const own = tallyOf(repeats, shows);
-      const showsAsMuch = (trial: Trial) => !losesLess(observation, trial, first) && showsAlike(trial);
-      const other = tallyOf(table.resultsOf(scenario, otherSide), showsAsMuch);
+      const other = tallyOf(table.resultsOf(scenario, otherSide), showingAlike(observation, first, otherSide, seen));
       const counts = { repeats: own.runs, hits: own.failed, controls: other.runs - other.failed };
       const tries = { own: own.tries, other: other.tries };
       return { ...found, ...counts, shared: other.failed, tries, showings: [first, ...repeats.filter(shows)] };
@@ -534,13 +504,9 @@ export class ObservationQuestion implements Question {
     return this.#failingBuilds.has("new") && !this.#failingBuilds.has("old");
   }
 
-  /** The builds of the nodes that have the failure in the first run of each case. An unnamed node may be old. */
+  /** The builds of the nodes that have the failure in the first run of each case. */
   get #failingBuilds(): Set<"old" | "new"> {
-    const buildsIn = ({ failures, run }: Trial) =>
-      failures
-        .filter((one) => nameOf(findingOf(one)) === this.name)
-        .flatMap(({ trace }) => [trace?.node ?? "", ...(trace?.otherNodes ?? [])])
-        .map((node) => (run?.observed?.newNodes.includes(node) ? "new" : "old"));
+    const buildsIn = (trial: Trial) => listFailures(trial, this.observation).flatMap((one) => listBuilds(one, trial));
     return new Set(this.#cases.flatMap(({ first }) => buildsIn(first)));
   }
 

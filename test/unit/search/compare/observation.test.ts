@@ -394,6 +394,29 @@ test(
   },
 );
 
+/** Returns a run in which each of these nodes panics with a standard message, at its line and column of one file. */
+function panickingAt(places: Readonly<Record<string, string>>): Trial {
+  const failures = Object.entries(places).map(([node, place]) => {
+    const identity = panicked("index out of bounds", { location: `a/lib.rs:${place}` });
+    return { expectation: "log-errors", finding: "", summary: "", ...caused({ identity, node }) };
+  });
+  return { ...bug(), failures, run: { ...clean().run, observed: { newNodes: ["new"] } } } as unknown as Trial;
+}
+
+test("a panic with a standard message is another bug if the old build has it only in another column", () => {
+  const stateAt = (place: string) => {
+    const mine = () => panickingAt({ new: place });
+    return decided((side) => (side === "new" ? mine() : panickingAt({ old: "7:5" })), mine).state;
+  };
+  assert.deepEqual(["90:5", "90:31"].map(stateAt), ["in both", "new"]);
+});
+
+test("a panic that has moved to another line is old, even if one network has it on both builds", () => {
+  const mixed = () => panickingAt({ new: "9:5", old: "7:5" });
+  const runs = { mixed, new: () => panickingAt({ new: "9:5" }), old: () => panickingAt({ old: "7:5" }) };
+  assert.equal(decided((side) => runs[side](), mixed, { side: "mixed" }).state, "in both");
+});
+
 test(
   "two panics from one source line in one run are counted separately if their messages end differently",
   SLOW,
@@ -598,6 +621,19 @@ test(
     assert.deepEqual([stateWith(bug), stateWith(clean)], ["in both", "new"]);
   },
 );
+
+test("an old rule violation doesn't explain missed blocks if the builds have exchanged their blocks in spite of it", () => {
+  const stateBeside = (role: Role) => {
+    const old = () => runWith(["bug"], { sometimes: { compatibility: true } }, "ledger", role);
+    const missing = runWith(["missed blocks"], {}, "compatibility");
+    const broken = () => ({ ...missing, failures: [...missing.failures, ...old().failures] });
+    const { question, see, decide } = asking(broken, { side: "mixed" });
+    see(2, old());
+    decide((side) => (side === "old" ? old() : broken()));
+    return question.state;
+  };
+  assert.deepEqual([stateBeside("proof"), stateBeside("crash")], ["new", "in both"]);
+});
 
 test(
   "a comparison orders suspected bugs by both the duration and the number of the reruns that they need, and leaves very slow ones for last",

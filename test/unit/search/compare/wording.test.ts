@@ -22,7 +22,7 @@ import { astray, caused, panicked, type Script } from "../../../support/failures
 import { planOf, Recording } from "../../../support/recording.ts";
 
 const runWith = (observed: object) =>
-  ({ failures: [], run: { observed, document: {}, coverage: { undecided: [] } } }) as unknown as Trial;
+  ({ failures: [], run: { observed, document: {}, coverage: { undecided: [], sometimes: {} } } }) as unknown as Trial;
 const old = (stem: string, module = "chain"): LoggedError => ({ isNew: false, module, stem });
 const mine = (stem: string, module = "chain"): LoggedError => ({ isNew: true, module, stem });
 const failureWith = (trace: Script): Failure => ({
