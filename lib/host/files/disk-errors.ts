@@ -1,4 +1,6 @@
+import { mkdirSync } from "node:fs";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { OWNER_ONLY } from "./paths.ts";
 
 /** Advice on writing to another location, for each part of the program that writes files. */
 const ELSEWHERE = {
@@ -35,4 +37,16 @@ export function orWriteError<T>(call: Promise<T>, path: string, writer?: Writer)
   return call.catch((thrown: unknown) => {
     throw writeError(path, thrown, writer);
   });
+}
+
+/**
+ * Creates a folder, and those above it, for the owner only.
+ * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
+export function makePrivateFolder(path: string, writer: Writer): void {
+  try {
+    mkdirSync(path, { recursive: true, mode: OWNER_ONLY });
+  } catch (thrown) {
+    throw writeError(path, thrown, writer);
+  }
 }

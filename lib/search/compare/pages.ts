@@ -3,13 +3,12 @@
  * own page gets the evidence of the comparison.
  */
 
-import { mkdirSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { join } from "node:path";
 import { logErrors } from "../../expectations/log-errors.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
+import { makePrivateFolder } from "../../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
-import { OWNER_ONLY } from "../../host/files/paths.ts";
 import type { WrittenDocument, WrittenProgram } from "../../plan/written.ts";
 import type { Findings } from "../explore/findings.ts";
 import type { FindingsOptions } from "../explore/saved-scenarios.ts";
@@ -79,11 +78,7 @@ function writePage(entry: Entry, described: Description, symptoms: readonly Entr
   const run = best?.first.run;
   if (!best || !run) return undefined;
   const folder = join(saved, DIFFERENCES_FOLDER);
-  try {
-    mkdirSync(folder, { recursive: true, mode: OWNER_ONLY });
-  } catch (thrown) {
-    throw writeError(folder, thrown, "file");
-  }
+  makePrivateFolder(folder, "file");
   const title = entry.title ?? entry.name;
   // The numbers and ids in the title of a differing answer change from run to run.
   const words = fewWords(session.hide(title).replace(/\b(\d\w*|\w{21,})/g, ""));

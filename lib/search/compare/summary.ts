@@ -4,7 +4,6 @@ import { names } from "../../model/evidence/text.ts";
 import { type Unmet, unmetText } from "../../model/request.ts";
 import { untriedText } from "../explore/first-round.ts";
 import type { ExploreResult } from "../explore/results.ts";
-
 import type { Side } from "../runs/entries.ts";
 import { isFault } from "../triage/observations.ts";
 import { isAccepted } from "../triage/stored-names.ts";
@@ -12,7 +11,7 @@ import type { ChangedCode } from "./changed-code.ts";
 import type { Comparison } from "./comparison.ts";
 import { entriesFrom, type Surroundings } from "./entries.ts";
 import type { Way } from "./entry.ts";
-import type { Outcome } from "./outcome.ts";
+import { blinds, type Outcome } from "./outcome.ts";
 import type { ObservationQuestion } from "./rules/observation.ts";
 
 /**
@@ -44,7 +43,7 @@ export function outcomeOf(comparison: Comparison, search: ExploreResult, given: 
         (state === "new" || state === "undecided") && best && compatibility?.wayOf(best.scenario) === way,
     );
   const blinding = entries
-    .filter((entry) => entry.name.startsWith("assumption ") && !isAccepted(entry.name, accept))
+    .filter((entry) => blinds(entry) && !isAccepted(entry.name, accept))
     .map(({ name }) => name.replace("assumption ", ""));
   const error = queue.table.replaced ?? (search.firstError && "not every run could be completed");
   const label = (side: "old" | "new") => {

@@ -155,11 +155,10 @@ export class Wording {
     for (const sign of signs) of(side === "new").warnings.add(sign);
     if (isGeneral) for (const { isNew, answer } of answersIn(trial, side)) of(isNew).answers.add(answer);
     if (!isGeneral) this.#special.add(scenario);
-    const newNodes = trial.run?.observed?.newNodes ?? [];
     for (const failure of trial.failures) {
       if (side !== "mixed") of(side === "new").addPanic(failure, scenario);
       // Any other node of a mixed network may have run either build.
-      else if (newNodes.includes(failure.trace?.node ?? "")) this.#new.addPanic(failure, undefined);
+      else if (listBuilds(failure, trial).includes("new")) this.#new.addPanic(failure, undefined);
     }
   }
 

@@ -1,6 +1,7 @@
 /** The results of `explore` and `shrink`, as data and as text. */
 
 import { meanOf } from "../../core/statistics/student.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { counted, names } from "../../model/evidence/text.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { isOfWording, untestedWithout } from "../../nodes/logos/log-lines.ts";
@@ -310,7 +311,7 @@ export function coverageRows(
   const never = neverReached(Object.entries({ ...result.themes, ...result.faults })).filter(
     (name) => !covered.includes(name),
   );
-  const total = (counts: Counts) => Object.values(counts).reduce((sum, one) => sum + one, 0);
+  const refused = sumBy(Object.values(result.refused), Number);
   return [
     trialsRow(result),
     ["undecided", countsText(result.undecided)],
@@ -331,12 +332,7 @@ export function coverageRows(
     // Omit the warnings if the result lists anomalies (`leads`), which describe the same warnings in more detail.
     ...(result.leads.length > 0 ? [] : warningRows(result.warnings)),
     ["states", countsText({ ...result.states, ...result.sometimes })],
-    [
-      "refused",
-      total(result.refused) > 0
-        ? `${counted(total(result.refused), "drawn plan")}: ${countsText(result.refused)}`
-        : null,
-    ],
+    ["refused", refused > 0 ? `${counted(refused, "drawn plan")}: ${countsText(result.refused)}` : null],
     ["false alarm", result.trials > 0 ? `probability at most ${chance(result.falseAlarm)} for the whole search` : null],
   ];
 }

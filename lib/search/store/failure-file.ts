@@ -1,12 +1,11 @@
-import { mkdirSync, readFileSync, realpathSync } from "node:fs";
+import { readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { must } from "../../core/errors.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { attempt } from "../../host/files/attempt.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
+import { makePrivateFolder } from "../../host/files/disk-errors.ts";
 import { isOwnFile, isTaken } from "../../host/files/own-files.ts";
-import { OWNER_ONLY } from "../../host/files/paths.ts";
 import { counted, duration } from "../../model/evidence/text.ts";
 import type { ClockName, Proofs } from "../../model/plan.ts";
 import { hasSteps } from "../../model/steps.ts";
@@ -234,11 +233,7 @@ export class FailureFile {
    */
   write(document: WrittenDocument, smallest = document): void {
     const folder = dirname(this.path);
-    try {
-      mkdirSync(folder, { recursive: true, mode: OWNER_ONLY });
-    } catch (thrown) {
-      throw writeError(folder, thrown, "file");
-    }
+    makePrivateFolder(folder, "file");
     const [{ hide }, { original }] = [this.#session, this.#setting];
     const heading = [headingsOf(this.failure)[0], this.#commandFor(document)];
     const lender = original && lenderOf(original, realpathSync(folder));

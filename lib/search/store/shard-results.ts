@@ -8,6 +8,7 @@ import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { valueError } from "../../core/refusals.ts";
 import type { Hide } from "../../core/secrets.ts";
 import { largest } from "../../core/statistics/extremes.ts";
+import { sumBy } from "../../core/statistics/sum.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { jsonOrNull } from "../../host/files/attempt.ts";
 import { isOwnFile, type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
@@ -275,8 +276,8 @@ function readShardResult(path: string): ShardResult {
 }
 
 function totalsOf(shards: readonly ShardResult[]) {
-  const sum = (key: "trials" | "falseAlarm") => shards.reduce((total, shard) => total + shard[key], 0);
-  const sums = (key: keyof typeof COUNTS) => sumOfCounts(shards.map((shard) => shard[key]));
+  const keys = Object.keys(COUNTS) as (keyof typeof COUNTS)[];
+  const sums = keys.map((key) => [key, sumOfCounts(shards.map((shard) => shard[key]))]);
   const merged = (key: "leftOut" | "differences" | "untested") =>
     Object.fromEntries(shards.flatMap((shard) => Object.entries(shard[key])));
   const histories = shards.flatMap(({ history }) => history ?? []);
@@ -294,23 +295,10 @@ function totalsOf(shards: readonly ShardResult[]) {
     leftOut: merged("leftOut"),
     differences: merged("differences"),
     untested: merged("untested"),
-    trials: sum("trials"),
-    falseAlarm: sum("falseAlarm"),
-    verdicts: sums("verdicts"),
-    themes: sums("themes"),
-    mixed: sums("mixed"),
-    known: sums("known"),
-    warnings: sums("warnings"),
-    faults: sums("faults"),
-    pairs: sums("pairs"),
-    states: sums("states"),
-    sometimes: sums("sometimes"),
-    operations: sums("operations"),
-    rules: sums("rules"),
+    trials: sumBy(shards, ({ trials }) => trials),
+    falseAlarm: sumBy(shards, ({ falseAlarm }) => falseAlarm),
+    ...(Object.fromEntries(sums) as Pick<ShardResult, keyof typeof COUNTS>),
     leads: joinedLeads(shards.flatMap(({ leads }) => leads)),
-    undecided: sums("undecided"),
-    reasons: sums("reasons"),
-    refused: sums("refused"),
   };
 }
 

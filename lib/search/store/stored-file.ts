@@ -1,15 +1,15 @@
 /** A JSON file in the folder of the findings. Searches may share it, so each change locks it and reads it again. */
 
-import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
+import { accessSync, constants, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import * as v from "valibot";
 import { CodedError } from "../../core/errors.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { attempt, jsonOrNull } from "../../host/files/attempt.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
+import { makePrivateFolder, writeError } from "../../host/files/disk-errors.ts";
 import { withFileLock } from "../../host/files/file-lock.ts";
 import { foreignError, isTaken } from "../../host/files/own-files.ts";
-import { foldersAbove, OWNER_ONLY } from "../../host/files/paths.ts";
+import { foldersAbove } from "../../host/files/paths.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 
 const pieces = v.array(v.object({ kind: v.string(), name: v.string(), options: v.object({}) }));
@@ -88,12 +88,7 @@ export class StoredFile<Content> {
    * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
    */
   change(change: (content: Content) => void): void {
-    const folder = dirname(this.#path);
-    try {
-      mkdirSync(folder, { recursive: true, mode: OWNER_ONLY });
-    } catch (thrown) {
-      throw writeError(folder, thrown, "findings");
-    }
+    makePrivateFolder(dirname(this.#path), "findings");
     withFileLock(this.#path, () => {
       const content = this.read();
       change(content);

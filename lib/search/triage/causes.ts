@@ -357,11 +357,6 @@ function variantNameOf(violation: Violation, own: Case): string | undefined {
   return variantName({ ...own.failure, identity: { kind: "rule", variant: named(violation, own).variant } });
 }
 
-function culpritOf(judged: JudgedExpectation, { history }: Pick<Remains, "history">) {
-  const culprits = talliesOf(judged, () => history).flatMap((tally) => tally.culprits);
-  return culprits.find(isNodeAtFault);
-}
-
 /** A fault explains why a lag began, but not why it lasts. So the node's own trouble begins when its last fault ends. */
 function leftBehind({ nodes, faults }: History): Pick<Culprit, "cause" | "node" | "firstAt"> | undefined {
   const lags = nodes.flatMap(({ name: node, lag }) => {
@@ -457,7 +452,8 @@ function symptomTrace(own: Case, warningsOf: (node: string) => Warnings): Traced
     remains: { history },
   } = own;
   const isNodeBehind = hasTrait("limitsLag")(judged) && !violation;
-  const culprit = culpritOf(judged, { history }) ?? (isNodeBehind ? leftBehind(history) : undefined);
+  const culprits = talliesOf(judged, () => history).flatMap((tally) => tally.culprits);
+  const culprit = culprits.find(isNodeAtFault) ?? (isNodeBehind ? leftBehind(history) : undefined);
   const node = violation?.node ?? culprit?.node ?? undefined;
   if (node === undefined) return { identity: { kind: "symptom" }, atMs: violation?.lateSinceMs };
 

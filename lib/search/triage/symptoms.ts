@@ -92,8 +92,7 @@ function isShortFormOf(failure: Failure, other: Failure): boolean {
 }
 
 /** Returns the failures of a run that may each be a new bug. It leaves out the exits that known panics have caused. */
-export function mainFailures(failures: readonly Failure[]): readonly Failure[] {
-  const causes = certainCauses(failures);
+export function mainFailures(failures: readonly Failure[], causes = certainCauses(failures)): readonly Failure[] {
   return failures.filter((one) => !causes.has(one) && !one.trace?.known);
 }
 
@@ -177,7 +176,7 @@ export function bundlesOf(
   isOwn: (failure: Failure) => boolean = () => false,
 ): readonly Bundle[] {
   const causes = certainCauses(failures);
-  const own = failures.filter((one) => !causes.has(one) && !one.trace?.known);
+  const own = mainFailures(failures, causes);
   // A failure whose rule names a possible cause waits until that cause has opened its bundle.
   const mayFollow = (one: Failure) => own.some((other) => other !== one && followsFrom(one, other));
   const rankOf = (one: Failure) => 2 * distanceOf(one) + Number(mayFollow(one));

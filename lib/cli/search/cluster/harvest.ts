@@ -1,14 +1,13 @@
 /** Brings the findings and the evidence of a search from its Job to this machine. */
 
-import { mkdirSync, readFileSync, renameSync } from "node:fs";
+import { readFileSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { PodFiles } from "../../../deployers/kubernetes/pods/pod-files.ts";
 import { insideFolder } from "../../../deployers/managed/node-files.ts";
 import { writeFileAtomically } from "../../../host/files/atomic-files.ts";
 import { attempt } from "../../../host/files/attempt.ts";
-import { writeError } from "../../../host/files/disk-errors.ts";
+import { makePrivateFolder } from "../../../host/files/disk-errors.ts";
 import { isTaken } from "../../../host/files/own-files.ts";
-import { OWNER_ONLY } from "../../../host/files/paths.ts";
 import { documentIn } from "../../../host/run-folder/regular-file.ts";
 import { DIFFERENCES_FOLDER } from "../../../search/compare/pages.ts";
 import { LEADS_FOLDER } from "../../../search/explore/leads.ts";
@@ -82,10 +81,6 @@ function contentOf(path: string): Buffer | null {
 
 /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
 export async function write(path: string, content: Uint8Array | string): Promise<void> {
-  try {
-    mkdirSync(dirname(path), { recursive: true, mode: OWNER_ONLY });
-  } catch (thrown) {
-    throw writeError(dirname(path), thrown, "file");
-  }
+  makePrivateFolder(dirname(path), "file");
   await writeFileAtomically(path, content);
 }

@@ -21,7 +21,7 @@ import { hasEndedEarly, type Trial } from "../../trial.ts";
 import { WAYS, type Way } from "../entry.ts";
 import type { Description, Question, Ruling } from "../question.ts";
 import type { Scenarios } from "../scenarios.ts";
-import { MIXING, refusalIn } from "../split.ts";
+import { isMixing, MIXING, refusalIn } from "../split.ts";
 import { BROKEN_WAYS, REASON_CHARACTERS } from "../titles.ts";
 
 export type WayScenarios = Pick<Scenarios, "mixed" | "acrossEpochs" | "upgradeOfAll" | "upgradeWithBlend"> & {
@@ -104,7 +104,7 @@ export class Compatibility {
 
   /** The tests of whether both builds stay on one chain in a mixed network. */
   get mixing(): Question[] {
-    return this.questions.filter(({ name }) => MIXING.some((way) => way === name));
+    return this.questions.filter(({ name }) => isMixing(name));
   }
 
   /** The compatibility tests that have passed. Only the first shard reports them. */
