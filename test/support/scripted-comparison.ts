@@ -25,6 +25,7 @@ export const NAMES = {
   rule: "finding rule",
   "other rule": "finding other rule",
   delay: "finding delay",
+  "other delay": "finding other delay",
   astray: "finding astray",
   split: "finding split",
   error: "lead error",
@@ -39,6 +40,7 @@ const FAILURES: Partial<Record<Shown, Cause & { readonly expectation: string }>>
   rule: { expectation: "ledger", role: "proof" },
   "other rule": { expectation: "chain-rules", role: "proof" },
   delay: { expectation: "inclusion", role: "symptom" },
+  "other delay": { expectation: "liveness", role: "symptom" },
   astray: { expectation: "keep-up", identity: astray() },
   split: { expectation: "compatibility", role: "proof" },
 };

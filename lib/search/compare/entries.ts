@@ -117,6 +117,7 @@ function sharedEntry(
   { observations: all, seen }: Questions,
 ): Entry | undefined {
   const { name, side, observation } = question;
+  if (question.followsOldBug && question.isShared) return undefined;
   const isDecidedAlone = (other: ObservationQuestion) =>
     other.side !== "mixed" && other.name === name && other.state !== null && other.state !== "unconfirmed";
   if (side === "mixed" && all.some(isDecidedAlone)) return undefined;

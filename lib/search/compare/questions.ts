@@ -17,6 +17,7 @@ import {
   wasJudged,
 } from "../triage/observations.ts";
 import { isAccepted } from "../triage/stored-names.ts";
+import { listFollowers } from "../triage/symptoms.ts";
 import type { Trial } from "../trial.ts";
 import { Decider, type DeciderOptions } from "./decider.ts";
 import { type Case, isSaved } from "./question.ts";
@@ -57,6 +58,8 @@ export class Questions {
   readonly #background: Background;
   readonly #observations = new Map<string, ObservationQuestion>();
   readonly #disagreements = new Map<string, DisagreementQuestion>();
+  /** For each symptom's question, the further symptoms that their runs have put down to it. */
+  readonly #followers = new Map<ObservationQuestion, (readonly [Observation, Case])[]>();
   #splits: readonly ObservationQuestion[] | undefined;
 
   constructor(options: Options) {
@@ -149,7 +152,27 @@ export class Questions {
       const open = () => this.#opened(new ObservationQuestion(observation, side, this.#background));
       getOrMake(this.#observations, observationKey(side, observation), open).add(found);
     }
+    this.#takeFollowers(found, side);
     this.takeDisagreements(found);
+  }
+
+  /**
+   * A run puts a node's later symptoms down to its first one, which is only a guess. So they get their own questions
+   * once the first one turns out to be old.
+   */
+  #takeFollowers(found: Case, side: Side): void {
+    for (const [follower, cause] of side === "old" ? [] : listFollowers(found.first.failures)) {
+      const question = this.#observations.get(observationKey(side, findingOf(cause)));
+      if (question) getOrMake(this.#followers, question, () => []).push([findingOf(follower), found]);
+    }
+    for (const [cause, followers] of this.#followers) {
+      if (cause.state !== "in both") continue;
+      this.#followers.delete(cause);
+      for (const [observation, itsCase] of followers) {
+        const open = () => this.#opened(new ObservationQuestion(observation, cause.side, this.#background, true));
+        getOrMake(this.#observations, `follower ${observationKey(cause.side, observation)}`, open).add(itsCase);
+      }
+    }
   }
 
   /** Records only the disagreements of a run. They count even if the time budget cut the run off. */

@@ -7,7 +7,8 @@
  * 3. The other failures are the *main* ones. They are ranked by how directly they show a cause: crashes, logged errors,
  *    broken rules, symptoms. In that order, each joins the first bundle whose head explains it, or else opens a bundle.
  *
- * A comparison stops after the second step, because an old bug must not hide a new one that only seems to follow from it.
+ * A comparison examines each main failure by itself, because an old bug must not hide a new one that only seems to follow
+ * from it.
  */
 
 import { findRule } from "../../expectations/all-rules.ts";
@@ -94,6 +95,11 @@ function isShortFormOf(failure: Failure, other: Failure): boolean {
 /** Returns the failures of a run that may each be a new bug. It leaves out the exits that known panics have caused. */
 export function mainFailures(failures: readonly Failure[], causes = certainCauses(failures)): readonly Failure[] {
   return failures.filter((one) => !causes.has(one) && !one.trace?.known);
+}
+
+/** Returns each symptom that `mainFailures` leaves out for another symptom, with that one. */
+export function listFollowers(failures: readonly Failure[]): (readonly [follower: Failure, cause: Failure])[] {
+  return [...certainCauses(failures)].filter(([one, cause]) => roleOf(cause) === "symptom" && !isSameBug(one, cause));
 }
 
 /**

@@ -119,18 +119,21 @@ export class ObservationQuestion implements Question {
   /** The side that showed the observation, and the build that it is compared with. */
   readonly side: Side;
   readonly otherSide: Side;
+  /** True if it has come only as the seeming consequence of an old bug, so that it is presumed old if it is rare. */
+  readonly followsOldBug: boolean;
   readonly #cases: Case[] = [];
   readonly #background: Background;
   /** The number of scenarios that have shown the observation on this build. */
   #scenarios = 0;
   #smaller: readonly Scenario[] | undefined;
 
-  constructor(observation: Observation, side: Side, background: Background) {
+  constructor(observation: Observation, side: Side, background: Background, followsOldBug = false) {
     this.name = nameOf(observation);
     this.mayFail = side !== "old" && isFault(observation);
     this.observation = observation;
     this.side = side;
     this.otherSide = side === "old" ? "new" : "old";
+    this.followsOldBug = followsOldBug;
     this.#background = background;
   }
 
@@ -363,7 +366,7 @@ export class ObservationQuestion implements Question {
 
   get #mayBeOld(): boolean {
     const { seen } = this.#background;
-    return seen.has("old", this.observation) || seen.isPresumedOld(this.observation);
+    return this.followsOldBug || seen.has("old", this.observation) || seen.isPresumedOld(this.observation);
   }
 
   /** Returns true if only one run has shown the observation, and only on a node of the old build. */

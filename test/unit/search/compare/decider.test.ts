@@ -312,6 +312,19 @@ test("a bug that every trial shows doesn't hide a delay or an error that only on
   assert.deepEqual(listed(outcome, "new").map(String).sort(), [NAMES.delay, NAMES.rule, NAMES.error]);
 });
 
+test("a delay of both builds doesn't hide another delay that only the new build has in the same runs", async () => {
+  const labelsIf = async (hasOther: (side: string) => boolean) => {
+    const { outcome } = await compared(({ scenario, side }) =>
+      scenario !== "2" ? [] : hasOther(side) ? ["delay", "other delay"] : ["delay"],
+    );
+    return [comparedVerdict(outcome).verdict, ...listed(outcome, "new", "in both").flat()];
+  };
+  assert.deepEqual(await labelsIf((side) => side !== "old"), ["failed", NAMES["other delay"], NAMES.delay]);
+  assert.deepEqual(await labelsIf(() => true), ["passed", NAMES.delay]);
+  let runs = 0;
+  assert.deepEqual(await labelsIf(() => runs++ === 0), ["passed", NAMES.delay, NAMES["other delay"]], "by chance");
+});
+
 test("a failure of both builds in one trial doesn't excuse the same failure in trials that the old build passes", async () => {
   const { outcome } = await compared(({ scenario, side }) =>
     scenario === "1" || (Number(scenario) && side !== "old") ? ["rule"] : [],
