@@ -378,6 +378,7 @@ export class Findings {
       isNew: escapesMark || (!this.#earlier.has(failure) && this.#earlier.listing(failure).length === 0),
       isSimulated: !resolved || setting.isSimulated(resolved.plan),
       joined: (ownFile && this.#earlier.records.get(bugOf(failure))?.joined) || {},
+      stored: ownFile === undefined ? undefined : memory?.findingIn(relative(saved, path)),
       runs: 0,
       symptoms: new Map(),
       byMessage: new Map(),
@@ -416,9 +417,8 @@ export class Findings {
 
   /** If an earlier search shrank the finding, its stored title and harm are used. */
   #ownSummaryOf(group: Group, ofJoined: readonly Failure[] = []): Summary {
-    const { memory, saved } = this.#options;
-    const { file, document, shrunk } = group;
-    const { title, harm } = (file.written ? undefined : memory?.findingIn(relative(saved, file.path))) ?? {};
+    const { file, document, shrunk, stored } = group;
+    const { title, harm } = (file.written ? undefined : stored) ?? {};
     if (title !== undefined && harm !== undefined) return { title, harm };
     const described = file.describe(file.written?.document ?? document, {
       shrunk,

@@ -3,6 +3,7 @@
 import type { WrittenDocument } from "../../plan/written.ts";
 import { type FixedFault, faultsOf } from "../generate/document.ts";
 import { type FailureFile, isFinished, type PageFacts } from "../store/failure-file.ts";
+import type { StoredFinding } from "../store/memory.ts";
 import type { BugTable } from "../triage/bugs.ts";
 import type { Failure } from "../triage/failure.ts";
 import type { Compared } from "../triage/finding-page.ts";
@@ -35,6 +36,8 @@ export interface Group {
   /** False if a saved scenario already existed for the bug. */
   readonly isNew: boolean;
   readonly isSimulated: boolean;
+  /** The record of the search that saved the file, if that was an earlier one. */
+  readonly stored: StoredFinding | undefined;
   /** The other failures with the same cause, by bug name. */
   readonly symptoms: Map<string, Failure>;
   /** For each message that failures of this name have had, the first such failure. */

@@ -191,9 +191,10 @@ export function exploreResult(search: Exploration) {
 
 function groupResult(group: Group, findings: Findings) {
   const { file, document, trial, seconds, runs, naturalConflict, folder, shrunk, isNew } = group;
-  const { title, harm } = findings.summaryOf(group);
+  const others = findings.joinedTo(group);
+  const { title, harm } = findings.summaryOf(group, others);
   const linked = file.evidence.otherBugs.filter((bug) => findings.groups.has(bug));
-  const joined = findings.joinedTo(group).map((other) => other.file);
+  const joined = others.map((other) => other.file);
   const symptoms = [...group.symptoms.values(), ...joined.map(({ failure }) => failure)].map(checkOf);
   const otherMessages = namesakesOf(group).map(messageOf);
   const found = { trial, isNew, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
