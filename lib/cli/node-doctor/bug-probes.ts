@@ -8,12 +8,26 @@ import { channelSigner } from "../../model/chain/wallet.ts";
 import { finalPanics } from "../../model/logs/log-text.ts";
 import { type KnownFault, type Probes, recognises } from "../../model/node/known-fault.ts";
 import type { NodeClient } from "../../model/node/node-client.ts";
+import { Caller } from "../../nodes/client/caller.ts";
 import { createLogosClient } from "../../nodes/logos/api/client.ts";
 import { LOGOS_SAMPLES } from "../../nodes/logos/api/samples.ts";
 import { EXIT_NEWS_MS } from "../../nodes/logos/assumptions/alive.ts";
-import { type BenchProcess, keysOf, PATIENCE_MS, PLAN, type Site } from "../../nodes/logos/assumptions/bench.ts";
+import {
+  type BenchProcess,
+  keeperFor,
+  keysOf,
+  PATIENCE_MS,
+  PLAN,
+  type Site,
+} from "../../nodes/logos/assumptions/bench.ts";
+import { signed } from "../../nodes/logos/assumptions/transactions.ts";
+import { PENDING } from "../../nodes/logos/chain-ledger.ts";
+import { keptBy } from "../../nodes/logos/files/overlaid.ts";
+import { underRule } from "../../nodes/logos/keys.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../nodes/logos/known-faults.ts";
+import type { NoteKeeper } from "../../nodes/logos/note-scheme.ts";
 import { logosOperations, operationsClient } from "../../nodes/logos/transactions/acts.ts";
+import { walletKeys } from "../../nodes/logos/transactions/wallets.ts";
 import { findRequest, oddRequestsTo, requestOf } from "../../workloads/traffic/odd-requests/oddities.ts";
 import { type RequestAction, routeName } from "../../workloads/traffic/odd-requests/options.ts";
 import { answerTo } from "../../workloads/traffic/odd-requests/workload.ts";
@@ -21,11 +35,14 @@ import type { ProbedBug } from "./probe-cache.ts";
 
 /** Returns whether the build has the bug. Returns undefined, or throws a CodedError, if it can't tell. */
 type Probe = (nodes: Nodes, fault: KnownFault) => Promise<boolean | undefined>;
-type Node = BenchProcess & { readonly client: NodeClient };
+type Node = BenchProcess & { readonly client: NodeClient; readonly caller: Caller };
 
 const UNKNOWN = "01".repeat(32);
+const UNFUNDED = { type: "transfer", inputs: [{ id: UNKNOWN, pk: UNKNOWN, value: 1 }], outputs: [] } as const;
 const PAY = "POST /wallet/transactions/transfer-funds";
 const STOP_MS = 30_000;
+/** Gossip offers a message to further peers for three of its heartbeats, which are a second apart. */
+const GOSSIP_MS = 4_000;
 
 /** Starts the nodes when a probe needs them, and again after a probe has ended one. */
 class Nodes {
@@ -33,9 +50,11 @@ class Nodes {
   /** Set once a node hasn't come up, so that the other probes don't wait for it too. */
   isBroken = false;
   readonly #started = new Set<BenchProcess>();
+  readonly #keeper: NoteKeeper | undefined;
 
   constructor(site: Site) {
     this.site = site;
+    this.#keeper = keeperFor(site);
   }
 
   /** Returns the node once it is online. The follower makes no blocks, so only the leader spends time on proofs. */
@@ -43,11 +62,26 @@ class Nodes {
     const process = this.site[name];
     if (!this.#started.has(process) || process.exit()) await process.start();
     this.#started.add(process);
-    const node = { ...process, client: createLogosClient(process.bound.name, process.transport) };
+    const who = process.bound.name;
+    const transport = keptBy(this.#keeper, who, process.transport);
+    const node = { ...process, client: createLogosClient(who, transport), caller: new Caller(who, transport) };
     this.isBroken = true;
     await this.until(node, async ({ mode }) => mode === "Online" && !(await node.client.startPhase?.()));
     this.isBroken = false;
     return node;
+  }
+
+  async stopFollower(): Promise<void> {
+    if (this.#started.delete(this.site.follower)) await this.site.follower.stop(STOP_MS);
+  }
+
+  /** Waits until a node's chain has a transaction. */
+  async included(node: Node, tx: string): Promise<void> {
+    await this.until(node, async ({ tip }) => {
+      for (let block = await node.client.outline(tip); block; block = await node.client.outline(block.parent))
+        if (block.txs.includes(tx)) return true;
+      return false;
+    });
   }
 
   until(node: Node, holds: (info: Awaited<ReturnType<NodeClient["info"]>>) => boolean | Promise<boolean>) {
@@ -146,7 +180,9 @@ const PROBES: Readonly<Record<ProbedBug, Probe>> = {
     const answerFor = async (...sizes: number[]) => {
       const message = { type: "message", channel: UNKNOWN, parent: ZERO_ID, signer: channelSigner() } as const;
       const acts = sizes.map((size) => ({ ...message, inscription: new Uint8Array(size) }));
-      return (await client.submit(await client.build(acts, signal), signal)).type;
+      // With private notes, a transaction must end with a transfer. The node doesn't look at its inputs yet.
+      const last = program.dialect.notes.keep ? [UNFUNDED] : [];
+      return (await client.submit(await client.build([...acts, ...last], signal), signal)).type;
     };
     // Unless the node takes a short message, its answer to a long one may have another reason.
     if ((await answerFor(1)) !== "accepted") return undefined;
@@ -172,17 +208,31 @@ const PROBES: Readonly<Record<ProbedBug, Probe>> = {
     const paid = await node.transport.request({ ...request, timeoutMs: PATIENCE_MS, signal });
     const [id] = (paid.status < 300 && /[\da-f]{64}/.exec(paid.text)) || [];
     if (!id) return undefined;
-    await nodes.until(node, async ({ tip }) => {
-      for (let block = await node.client.outline(tip); block; block = await node.client.outline(block.parent))
-        if (block.txs.includes(id)) return true;
-      return false;
-    });
+    await nodes.included(node, id);
     const { status } = await answerTo(
       node,
       { method: "GET", path: `/cryptarchia/transaction/${id}`, body: undefined },
       signal,
     );
     return status === 500 || (status === 200 ? false : undefined);
+  },
+
+  async "late-transaction-pending"(nodes) {
+    const { clock, program, signal } = nodes.site;
+    // The follower must get the block without ever having seen the transaction.
+    await nodes.stopFollower();
+    const leader = await nodes.online("leader");
+    const [wallet] = underRule(walletKeys(PLAN).slice(0, 1), program.dialect.notes.keyRule);
+    const { sealed, submit } = await signed({ leader, signal }, must(wallet, "a wallet").public);
+    if ((await submit()) !== null) return undefined;
+    await Promise.all([nodes.included(leader, sealed.id), clock.sleep(GOSSIP_MS, signal)]);
+    const follower = await nodes.online("follower");
+    await nodes.included(follower, sealed.id);
+    await follower.client.ledger?.submit(sealed, signal);
+    // Give the node one more block, with which it may clean its mempool.
+    const { height } = await follower.client.info({ signal });
+    await nodes.until(follower, (info) => info.height > height);
+    return (await follower.caller.call(PENDING, {}, { signal })).includes(sealed.id);
   },
 
   async "final-block-served-twice"(nodes) {

@@ -23,6 +23,7 @@ export const PROBED_BUGS = [
   "zero-transfer",
   "panic-at-every-stop",
   "transaction-lookup",
+  "late-transaction-pending",
   "final-block-served-twice",
 ] as const;
 export type ProbedBug = (typeof PROBED_BUGS)[number];

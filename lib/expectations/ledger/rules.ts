@@ -4,7 +4,6 @@
  * applied it too.
  */
 
-import { isDeepStrictEqual } from "node:util";
 import { type HeaderId, type NoteId, type NotePublicKey, type TxHash, ZERO_ID } from "../../model/chain/types.ts";
 import type {
   DecodedBlock,
@@ -174,7 +173,7 @@ class Draft {
 
   compareChanges({ spent, created }: NonNullable<DecodedBlock["changes"]>): void {
     this.#tx = null;
-    const isSame = spent === this.#spent.size && isDeepStrictEqual(created.toSorted(), this.#created.toSorted());
+    const isSame = spent === this.#spent.size && created.toSorted().join() === this.#created.toSorted().join();
     // A broken rule already explains a difference.
     if (isSame || this.#breaches.length > 0) return;
     const due = `its content spends ${this.#spent.size} notes and creates ${this.#created.length}`;

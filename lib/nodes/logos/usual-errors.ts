@@ -67,6 +67,8 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   // Status 500 isn't a sign of a bug here, because the node also uses it for ordinary refusals. The log line names
   // neither the route nor the reason.
   { name: "status 500", pattern: /^response failed classification=Status code: 500\b/ },
+  // Newer builds answer with status 503 while a service starts or stops. Other checks judge the answer itself.
+  { name: "status 503", pattern: /^response failed classification=Status code: 503\b/ },
   // The runner has cancelled its request, as the node was busy or downloading. Other checks judge the missing answer.
   {
     name: "late answer",

@@ -36,7 +36,7 @@ const NAMED = "named wallets";
 /** A fee far above the cost of any of these transactions. */
 const AMPLE_FEE = 100_000;
 
-export async function noteOf({ caller }: BenchNode, pk: string): Promise<OwnedNote> {
+export async function noteOf({ caller }: Pick<BenchNode, "caller">, pk: string): Promise<OwnedNote> {
   const [first] = Object.entries((await caller.call(LOGOS_ROUTES.notes, { pk })).notes);
   if (!first) throw differs("a key of the genesis has no note");
   return { id: first[0], value: first[1], pk };
@@ -100,8 +100,10 @@ const messageTo = (byte: string): Extra => ({
   message: { channel: channelOf(byte), parent: ZERO_ID, inscription: new Uint8Array(100) },
 });
 
+type Signing = Pick<Bench, "signal"> & { readonly leader: Pick<BenchNode, "client" | "caller"> };
+
 /** Signs a transaction that returns a wallet's note to it, less the fee. @param offBy the fee minus the minimum fee */
-async function signed({ leader, signal }: Bench, pk: string, extra: Extra = {}, offBy?: number) {
+export async function signed({ leader, signal }: Signing, pk: string, extra: Extra = {}, offBy?: number) {
   const [ledger, note] = [must(leader.client.ledger, "a ledger"), await noteOf(leader, pk)];
   const draft = (paid: number) => ({ inputs: [note], outputs: [{ value: note.value - paid, pk }], ...extra });
   const paid = offBy === undefined ? AMPLE_FEE : (await ledger.prices(signal))(draft(0)).least + offBy;

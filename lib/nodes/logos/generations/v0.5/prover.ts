@@ -18,6 +18,7 @@ import { post } from "../../../real/client.ts";
 import { forkOf } from "../../api/probes.ts";
 import { LOGOS_ROUTES } from "../../api/routes.ts";
 import { NO_PROOF } from "../../api/samples.ts";
+import { PRICES } from "../../api/service-client.ts";
 import { ECONOMY } from "../../economy.ts";
 import { nodeKeys } from "../../keys.ts";
 import { reasonOf, WALLET_TIMEOUT_MS } from "../../ledger.ts";
@@ -166,6 +167,7 @@ export class Prover {
     transfer: Transfer,
     outputs: readonly KeptNote[],
     signal: AbortSignal | undefined,
+    retries = 2,
   ): Promise<Proved | null> {
     const notes = transfer.inputs.flatMap(
       ({ id, pk }) => (this.#book.get(id)?.owner === pk && this.#book.get(id)) || [],
@@ -211,6 +213,9 @@ export class Prover {
         // The wallet must add no further input, so name a payer that has no notes.
         const payers = [nodeKeys(this.#network.plan.seed, prover.node, "nullifier").blend.public];
         const answer = await this.fund(prover, { tip: state.id, messages, inputs, payers, outputs, fee }, signal);
+        // A busy wallet may get to the request only after the node has dropped the state of that block.
+        if ("refusal" in answer && retries > 0 && prover === caller && !(await hasStateOf(caller, state.id)))
+          return await this.#prove(caller, messages, transfer, outputs, signal, retries - 1);
         if ("refusal" in answer)
           throw new CodedError("NR-NODE-STATUS", `${prover.node} makes no proof of the transaction: ${answer.refusal}`);
         if (answer.payload.excess_value === fee && answer.payload.inputs.length === notes.length) return answer;
@@ -341,6 +346,10 @@ const SILENT: readonly ErrorCode[] = ["NR-NODE-UNREACHABLE", "NR-NODE-TIMEOUT"];
 /** Returns false if a node is starting, stopping or silent. */
 async function isFollowing(caller: Caller): Promise<boolean> {
   return (await caller.call(PHASE, {}).catch(() => null))?.phase === "Following";
+}
+
+async function hasStateOf(caller: Caller, tip: HeaderId): Promise<boolean> {
+  return "value" in (await caller.tryCall(PRICES, { tip }));
 }
 
 export const ownedNote = ({ id, owner, value }: KeptNote): OwnedNote => ({ id, pk: owner, value: Number(value) });
