@@ -4,18 +4,20 @@ import { BUILD } from "../../host/runtime/build-stamp.ts";
 import type { Plan } from "../../model/plan.ts";
 import { forecast } from "../../plan/forecast.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
+import { withListedFaults } from "../../plan/listed-faults.ts";
 import { withProofsOfRun } from "../../plan/proofs.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { Sources } from "../../plan/sources.ts";
 import { withCustomNodeKind } from "../../plan/topology/custom-node-kind.ts";
 import { withNodeEnv } from "../../plan/topology/node-env.ts";
-import type { Customs } from "../../plan/written.ts";
+import { type Customs, RefusedPlan } from "../../plan/written.ts";
 import { recordedMarks } from "../../scenario/suite/outcome.ts";
 import { readPlannedRun } from "../../suites/recorded/recorded-run.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { NODE_ENV_OPTION, nodeEnvOf } from "../planning/node-env-flag.ts";
+import { TOLERATE_OPTION } from "../planning/plan-flags.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
 import { revealedPlan } from "../recorded/revealed-plan.ts";
 import { findRunFolder } from "../recorded/run-places.ts";
@@ -31,6 +33,7 @@ export const replayCommand: CommandDetail = {
     ...RUN_OPTIONS,
     { flags: "--node-bin <file>", summary: "Executable of the real nodes, if the run had any" },
     NODE_ENV_OPTION,
+    TOLERATE_OPTION,
     SCENARIO_OPTION,
   ],
   fromProject: () => [],
@@ -54,7 +57,9 @@ export const replayCommand: CommandDetail = {
     // The scenario file comes first, because it may load variables from a file.
     const stored = withNodeEnv(withLaterOptions(revealedPlan(lock, context), registry), nodeEnvOf(args));
     if (own) ownSecrets(context.env).require(environment.variables ?? [], "the run's scenario file");
-    const plan = withProofsOfRun(stored, report?.nodeProgram);
+    const listed = withListedFaults(stored, { toleratedFaults: args.values("tolerate-bug") }, registry);
+    if (listed.problems.length > 0) throw new RefusedPlan("the replay", listed.problems);
+    const plan = withProofsOfRun(listed.plan, report?.nodeProgram);
     const customs: Customs = own?.customs ?? { workloads: new Map(), expectations: new Map(), tasks: new Map() };
     const nodeKind = withCustomNodeKind(registry, customs).nodeKinds.get(plan.nodeKind);
     if (!nodeKind || !deployers.has(plan.deployer)) {
@@ -85,7 +90,9 @@ export const replayCommand: CommandDetail = {
     const again = [
       "replay",
       folder,
-      ...["node-bin", "node-env"].flatMap((flag) => args.values(flag).flatMap((one) => flagWords(flag, one))),
+      ...["node-bin", "node-env", "tolerate-bug"].flatMap((flag) =>
+        args.values(flag).flatMap((one) => flagWords(flag, one)),
+      ),
     ];
     const run = { resolved, scenarioDigest, scenario, sources: own?.sources, again };
     return runAll([run], settings, parts, context);

@@ -10,6 +10,12 @@ import type { CliContext } from "../context.ts";
 import { NODE_ENV_OPTION, nodeEnvOf } from "./node-env-flag.ts";
 import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 
+export const TOLERATE_OPTION: OptionSpec = {
+  flags: "--tolerate-bug <name>",
+  summary: "Excuse this known bug, or all, in a build for which it isn't confirmed",
+  repeatable: true,
+};
+
 export const KNOWN_FAULT_OPTIONS: readonly OptionSpec[] = [
   {
     flags: "--fail-on-known-bugs",
@@ -22,11 +28,7 @@ export const KNOWN_FAULT_OPTIONS: readonly OptionSpec[] = [
     repeatable: true,
     formerName: "retire-fault",
   },
-  {
-    flags: "--tolerate-bug <name>",
-    summary: "Excuse this known bug, or all, in a build for which it isn't confirmed",
-    repeatable: true,
-  },
+  TOLERATE_OPTION,
 ];
 
 export function listedFaults(args: Arguments): Pick<Settings, "retiredFaults" | "toleratedFaults"> {

@@ -56,8 +56,11 @@ test("a build is probed once, and fails if a bug that its probe didn't find come
   assert.match(await run(node, 1), /looks like known bug refusals-are-500/);
   assert.equal(readFileSync(join(cwd, "starts.txt"), "utf8"), `${node}\n`);
 
+  const failed = latestRun(cwd);
+  await command(["replay", failed, "--node-bin", node, "--tolerate-bug", "refusals-are-500"], 0);
+
   rmSync(cache, { recursive: true });
-  await command(["recheck", "latest"], 1);
+  await command(["recheck", failed], 1);
   assert.match(await run(node, 0), /known +refusals-are-500 \((?:once|\d+ times)\)/);
   assert.equal(probed(), "present");
 });

@@ -140,7 +140,8 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   ownDecision(get("/blend/info")),
   ownDecision(get("/blend/transactions/pending")),
   ownDecision(get("/blend/status")),
-  ownDecision(get("/blend/rewards")),
+  // Only a provider has rewards, and release 0.4 answers any other node with status 500.
+  { ...ownDecision(get("/blend/rewards")), hasOwnErrors: true },
   own(get("/wallet/addresses")),
   get("/mantle/sdp/finalized/declarations/BN"),
   get("/chain/id"),
