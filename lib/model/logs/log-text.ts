@@ -58,6 +58,8 @@ const MOST_CHARACTERS = 300;
 const PAYLOAD = /\bpanic[_.]payload(?:=|": ?)"((?:[^"\\]|\\.)*)"/;
 const LOCATION = /\bpanic[_.]location(?:=|": ?)"([^"]*)"/;
 const PLAIN = /^(.*) at (\S+:\d+:\d+)$/;
+/** The start of a log event, in text or in JSON. */
+const EVENT_START = /\d{4}-\d\d-\d\dT[\d:.]+Z +(?:TRACE|DEBUG|INFO|WARN|ERROR)\b|\{"timestamp":/;
 const EVENT = /A panic occurred\b:? ?/g;
 /** The limit on matches that are examined, because each match costs a scan of its whole line. */
 const MOST_MENTIONS = 20;
@@ -113,8 +115,12 @@ export function panicIn(written: string, following: readonly string[] = []): Pan
     const location = LOCATION.exec(fields)?.[1];
     const payload = payloadIn(fields);
     // Since release 0.3, a node also prints each panic as a plain line that ends with its place.
-    const [, plain, place] = (index === 0 && location === undefined && PLAIN.exec(rest)) || [];
+    const isPlain = index === 0 && location === undefined;
+    // That line is written in pieces, so another thread's event can cut it off. The panic's own event follows anyway.
+    const [head = "", ...cutBy] = isPlain ? rest.split(EVENT_START) : [];
+    const [, plain, place] = PLAIN.exec(head) ?? [];
     if (plain !== undefined) return panicOf(place, plain);
+    if (cutBy.length > 0) return null;
     // Require the form of a real panic report, because other log lines can quote the words that announce a panic.
     if (isMessage || ((location ?? payload) !== undefined && !isQuoted(line, index)))
       return panicOf(location, payload ?? (location === undefined ? rest : ""));

@@ -73,6 +73,18 @@ test("two panics whose plain and timed reports interleave count once each", () =
   );
 });
 
+test("another thread's log line inside the plain report of a panic doesn't become a panic of its own", () => {
+  const other = "2027-01-09T18:09:37.242673Z ERROR node: task 5 was cancelled";
+  const timed =
+    '2027-01-09T18:09:37.244105Z ERROR node: A panic occurred panic_payload="no key" panic_location="a.rs:1:2"';
+  const plain = ["A panic occurred: ", "no key", " at ", "a.rs", ":1", ":2"];
+  for (let torn = 1; torn <= plain.length; torn++) {
+    const log = [plain.slice(0, torn).join("") + other, plain.slice(torn).join(""), timed];
+    const found = new Set([...panicsIn(log)].map(({ location, message }) => `${location} ${message}`));
+    assert.deepEqual([...found], ["a.rs:1:2 no key"], log[0]);
+  }
+});
+
 test("the clean-stop check ignores a node that was stopped before it first answered", () => {
   assert.equal(judge({ ...KILLED, start: 2 }).notJudged, true);
 });
