@@ -5,7 +5,7 @@ import type { HeaderId } from "../../model/chain/types.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { foldProposals } from "../../model/evidence/folds/leaders.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
-import { epochSlots } from "../../model/node/chain-definition.ts";
+import { epochSlots, leastBlockLimits } from "../../model/node/chain-definition.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { ROOMY } from "../judging/resends.ts";
 import { breach, type Facts, isOnlineAt, moves, short } from "./facts.ts";
@@ -63,10 +63,10 @@ function mayBeOfEarlierEra({ plan, blocks }: Facts, tx: string, { slot }: SeenEv
 /** Returns true if a block is known to have had room for more transactions. */
 export function hadRoom(facts: Facts, { block, txs }: SeenEvent): boolean {
   const bytes = facts.all("block.used").find((used) => used.block === block)?.bytes ?? Infinity;
-  const { eras = [], settings = {} } = facts.plan.chain ?? {};
-  const mostTxs = Math.min(ROOMY.txs, ...[settings, ...eras].flatMap((one) => one.blockTransactions ?? []));
+  const limits = leastBlockLimits(facts.plan);
+  const mostTxs = Math.min(ROOMY.txs, limits.txs);
   // Half of an era's limit leaves room for any transaction that is as large as those which the block has.
-  const mostBytes = Math.min(ROOMY.bytes, ...eras.flatMap(({ blockBytes }) => (blockBytes ? blockBytes / 2 : [])));
+  const mostBytes = Math.min(ROOMY.bytes, limits.bytes / 2);
   return txs.length === 0 || (txs.length < mostTxs && bytes < mostBytes);
 }
 

@@ -36,9 +36,14 @@ export function unusableNote(
  * Checks that a payment which a node built and submitted is in the node's own next block at the latest. The node
  * doesn't report which notes it used, so the model excuses anything that could have invalidated the payment: another
  * use of the payer's notes, a fork, a fault, a new price or a full block.
+ * @param mostTxs a block with this many transactions may be full under the plan's limits
  * @returns `open` if the node hasn't made that block yet
  */
-export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted" }>): Violation | "open" | null {
+export function leftOut(
+  visit: Visit,
+  funded: Extract<Funded, { type: "submitted" }>,
+  mostTxs: number,
+): Violation | "open" | null {
   const { line, feed, activity, timeline, name } = visit;
   const { tx, payers, shownTip, slot, t } = funded;
   const from = line.findIndex(({ block }) => block.id === shownTip);
@@ -52,6 +57,7 @@ export function leftOut(visit: Visit, funded: Extract<Funded, { type: "submitted
       last.prices?.execution === prices.execution &&
       last.prices.storage === prices.storage &&
       !last.mayBeFull &&
+      last.txs.length < mostTxs &&
       !state.unknown.has("notes") &&
       activity.rivalsOf(block).length === 0 &&
       payers.every((key) => notesOf(state, key) === notesOf(start, key));

@@ -10,6 +10,7 @@ import { smallestPassing } from "../../model/evidence/judgement/bisect.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
+import { countFilling } from "../../model/node/chain-definition.ts";
 import { percentOf, percentText } from "../judging/judgements.ts";
 import { casesToProve } from "../judging/limits.ts";
 
@@ -82,9 +83,10 @@ export function droppersOf(
   falseAlarm = FALSE_ALARM,
 ): readonly Dropper[] {
   const chain = foldChain(evidence.events, window.closedSeq);
+  const mostTxs = Math.min(MAX_BLOCK_TXS / 2, countFilling(evidence.plan));
   const led = Map.groupBy(
     [...chain.blocks.values()]
-      .filter(({ txs }) => txs.length < MAX_BLOCK_TXS / 2)
+      .filter(({ txs }) => txs.length < mostTxs)
       .toSorted((a, b) => a.slot - b.slot || a.t - b.t),
     ({ leader }) => leader,
   );

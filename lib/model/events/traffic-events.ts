@@ -188,9 +188,9 @@ export const TRAFFIC_EVENTS = {
   }),
   /**
    * The run doesn't send these kinds of operations and deliberately invalid transactions, because the node's build
-   * doesn't support them.
+   * doesn't support them. `asked` lists those of them that the scenario names.
    */
-  "operation.unsupported": v.object({ names: v.array(v.string()) }),
+  "operation.unsupported": v.object({ names: v.array(v.string()), asked: v.optional(v.array(v.string())) }),
   /** Operation number `n` was due, but no operation could be started at that time. */
   "operation.missed": v.object({ n: int, why: v.string() }),
   /** An operation ended before it had sent all its transactions. Only runs without `action.ended` have this. */

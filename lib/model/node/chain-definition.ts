@@ -136,6 +136,21 @@ export function epochSlots({ chain, consensus: { k, f } }: Network): number {
   return (stakeStabilization + nonceBuffer + nonceStabilization) * Math.floor(k / f);
 }
 
+/** Returns the lowest limits that the plan sets for the blocks of any era. A limit that it doesn't set is infinite. */
+export function leastBlockLimits({ chain }: Pick<Network, "chain">): { readonly txs: number; readonly bytes: number } {
+  const { eras = [], settings = {} } = chain ?? {};
+  return {
+    txs: Math.min(...[settings, ...eras].flatMap((one) => one.blockTransactions ?? [])),
+    bytes: Math.min(...eras.flatMap((one) => one.blockBytes ?? [])),
+  };
+}
+
+/** Returns how many transactions of unknown size may fill a block under the plan's own limits. */
+export function countFilling(plan: Pick<Network, "chain">): number {
+  const { txs, bytes } = leastBlockLimits(plan);
+  return bytes < Infinity ? 1 : txs;
+}
+
 /** Returns how long the nodes have to wait for slot 0. @param leastMs what the backend needs */
 export function genesisDelayMs({ chain }: Pick<Network, "chain">, leastMs = 0): number {
   return Math.max(leastMs, chain?.genesisInMs ?? 0);

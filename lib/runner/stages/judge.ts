@@ -38,7 +38,7 @@ import type { Conducted, JudgedExpectation } from "../record/judged.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 import { withLogs } from "./logs-so-far.ts";
-import { requireEvidence, unusedPrograms } from "./request.ts";
+import { findUntested, requireEvidence } from "./request.ts";
 import { stopNodes, stopsNodes } from "./stop-nodes.ts";
 
 /**
@@ -226,7 +226,7 @@ export function verdictOf(
   const nothing: Unmet = { why: `nothing was judged: ${reasons.join("; ") || "the plan has no expectation"}` };
   return applyRequest(worstOf(judged, events), [
     ...(judged.some((one) => standingOf(one) === "passed") ? [] : [nothing]),
-    ...(plan ? unusedPrograms(plan, events) : []),
+    ...(plan ? findUntested(plan, events) : []),
   ]);
 }
 

@@ -3,6 +3,8 @@
 import { BUILT_IN_EXPECTATIONS } from "../../expectations/built-in.ts";
 import type { RunEvent } from "../../model/events/events.ts";
 import { foldProgramStarts } from "../../model/evidence/folds/programs.ts";
+import { names } from "../../model/evidence/text.ts";
+import { epochSlots } from "../../model/node/chain-definition.ts";
 import type { Plan } from "../../model/plan.ts";
 import { applyRequest, type Unmet } from "../../model/request.ts";
 import type { Judgement } from "../../model/verdict.ts";
@@ -26,8 +28,25 @@ export function isUnmet({ outcome, notJudged }: Judgement): boolean {
   return outcome === "inconclusive" && notJudged === true;
 }
 
-/** Returns the builds that the plan names, and that no node ran. */
-export function unusedPrograms({ programs = [] }: Plan, events: readonly RunEvent[]): Unmet[] {
+/** Returns the programs, the era and the operations that the plan names, and that the run didn't get to test. */
+export function findUntested(plan: Plan, events: readonly RunEvent[]): Unmet[] {
+  return [...unusedPrograms(plan, events), ...unreachedEra(plan, events), ...unsupportedOperations(events)];
+}
+
+function unreachedEra(plan: Plan, events: readonly RunEvent[]): Unmet[] {
+  const firstSlot = (plan.chain?.eras?.at(-1)?.epoch ?? 0) * epochSlots(plan);
+  if (firstSlot === 0 || events.some((event) => event.type === "block.seen" && event.slot >= firstSlot)) return [];
+  const why = `the run saw no block of the era that begins at slot ${firstSlot}`;
+  return [{ why, remedy: "let the run last longer, or shorten the epochs" }];
+}
+
+function unsupportedOperations(events: readonly RunEvent[]): Unmet[] {
+  const asked = events.flatMap((event) => (event.type === "operation.unsupported" && event.asked) || []);
+  const remedy = "remove that from the kinds and flaws, or skip the test with .needs()";
+  return asked.length > 0 ? [{ why: `this build can't carry ${names(asked)}`, remedy }] : [];
+}
+
+function unusedPrograms({ programs = [] }: Plan, events: readonly RunEvent[]): Unmet[] {
   const started = new Set(foldProgramStarts(events).map(({ program }) => program.name));
   return programs
     .filter(({ name }) => !started.has(name))

@@ -184,10 +184,14 @@ function readEras(chain: Part, into: ChainDefinition, written: readonly EraOptio
   const eras: Era[] = [];
   for (const options of written as readonly EraOptions[]) {
     const given = part.options(call, options, [...ERA_NUMBERS, "patch"]);
-    // Each era must begin after the one before.
-    const era: Era = { epoch: (eras.at(-1)?.epoch ?? 0) + 1 };
+    const before = eras.at(-1)?.epoch ?? 0;
+    const era: Era = { epoch: before + 1 };
     for (const key of ERA_NUMBERS.filter((one) => one === "epoch" || given[one] !== undefined)) {
-      part.set(era, key, readWhole(`${call}.${key}`, given[key], key === "epoch" ? era.epoch : 1));
+      part.set(era, key, readWhole(`${call}.${key}`, given[key], 1));
+    }
+    if (era.epoch <= before) {
+      const message = `${call}: the era of epoch ${era.epoch} comes after that of epoch ${before}`;
+      part.set(era, "epoch", refusal(message, "List the eras in order, each with an epoch of its own."));
     }
     if (given.patch !== undefined) part.set(era, "patch", readJsonObject(`${call}.patch`, given.patch));
     eras.push(era);

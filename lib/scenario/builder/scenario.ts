@@ -130,7 +130,7 @@ export class ScenarioBuilder<Wallets extends object = object> {
   }
 
   /**
-   * Configures the chain: the Blend mix network, the length of epochs, the time of genesis, and a patch for the nodes'
+   * Configures the chain: the Blend mix network, epochs and eras, the time of genesis, and a patch for the nodes'
    * deployment file.
    * @example .chainWith({ blend: { providers: 2 }, genesisIn: "60s" })
    */

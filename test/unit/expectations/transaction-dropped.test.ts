@@ -20,6 +20,8 @@ interface Story {
   readonly paused?: boolean;
   /** True if a longer branch than that of validator-1 existed when it accepted the transactions. */
   readonly forked?: boolean;
+  /** True if a block takes only one transaction, and those of validator-1 have another. */
+  readonly full?: boolean;
 }
 
 function run({
@@ -29,8 +31,10 @@ function run({
   leader = "validator-1",
   paused = false,
   forked = false,
+  full = false,
 }: Story): Recording {
-  const recording = new Recording(plan).boot().opened(2, 0);
+  const recording = new Recording(full ? { ...plan, chain: { settings: { blockTransactions: 1 } } } : plan);
+  recording.boot().opened(2, 0);
   const names = Array.from({ length: taken }, (_, n) => `tx${n}`);
   const ask = (t: number, node: string, tx: string, n: number, known: boolean) =>
     recording
@@ -44,7 +48,7 @@ function run({
   }
   if (paused) recording.at(11_000, "node.paused", { node: "validator-1", paused: true });
   for (let height = 5; height <= 8; height++) {
-    const txs = height === 6 ? names.slice(again) : [];
+    const txs = height === 6 ? names.slice(again) : full ? [`other${height}`] : [];
     recording.block(height, { leader: height === 6 ? "validator-0" : leader, txs });
   }
   for (const [n, tx] of names.slice(0, again).entries()) ask(18_000, "validator-2", tx, n, duplicate);
@@ -65,6 +69,10 @@ test("the transaction-inclusion check names a node that drops accepted transacti
     judgement.findings[0],
     "transaction tx0 (transactions 0) was accepted by validator-1 at 10.1s and is not in its block b7 of slot 7; it was new to validator-2 afterwards",
   );
+});
+
+test("the transaction-inclusion check blames no node for a block that has as many transactions as the plan allows", () => {
+  assert.equal(judge(run({ taken: 25, again: 8, full: true })).outcome, "passed");
 });
 
 test("the transaction-inclusion check blames no node when the number of dropped transactions could be due to chance", () => {

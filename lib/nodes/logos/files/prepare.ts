@@ -11,6 +11,7 @@ import { unsupported } from "../../real/restrictions.ts";
 import { type Tracing, tracingOf } from "../../real/tracing.ts";
 import { type Build, findBuilds, labelOf } from "../builds.ts";
 import { isAbleTo, type NodeDialect } from "../dialect.ts";
+import { contradictsItself } from "../generations/v0.4/dialects.ts";
 import { findProgram } from "../program.ts";
 import { type CopyTools, chooseProofs } from "../proofs.ts";
 import { type ReleaseLimits, releaseLimits } from "../release-limits.ts";
@@ -38,6 +39,11 @@ function chainValidationErrors([first, ...others]: readonly Build[]): Validation
 
 /** One build must know eras. An older one may run beside it, so that a scenario can upgrade nodes before an era. */
 function eraValidationErrors({ chain }: Plan, builds: readonly Build[]): ValidationError[] {
+  const torn = chain?.eras?.find(contradictsItself);
+  if (torn) {
+    const message = `the patch of the era of epoch ${torn.epoch} contradicts one of that era's options`;
+    return [{ code: "NR-PLAN-VALUE", path: "chain.eras", message, hint: "Set each parameter only once." }];
+  }
   if (!chain?.eras || builds.some(({ dialect }) => isAbleTo(dialect, "eras"))) return [];
   const message = `chainWith sets eras, but nomos-run can't schedule any for ${builds.map(labelOf).join(" and ")}`;
   return [

@@ -98,7 +98,9 @@ export class OperationWallets {
    */
   async ask({ cluster, events, signal }: RunContext): Promise<boolean> {
     const names = () => [...this.sendable.kinds, ...this.sendable.flaws];
-    const wanted = names();
+    const { kinds, flaws } = this.#options;
+    const named = [...(kinds ?? []), ...(kinds?.includes("wrong") === false ? [] : (flaws ?? []))];
+    const wanted = [...new Set([...names(), ...named])];
     const nodes = cluster.running().filter((node) => this.#chain.at(node).lacks);
     const told: Partial<ChainLimits>[] = [];
     for (const node of nodes) {
@@ -116,7 +118,8 @@ export class OperationWallets {
     }
     this.#adoptLimits(told);
     const lost = wanted.filter((name) => !names().includes(name));
-    if (lost.length > 0) events.emit("operation.unsupported", { names: lost });
+    const asked = lost.filter((name) => named.includes(name));
+    if (lost.length > 0) events.emit("operation.unsupported", { names: lost, ...(asked.length > 0 && { asked }) });
     return nodes.length > 0;
   }
 

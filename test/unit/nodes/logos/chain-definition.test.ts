@@ -8,6 +8,7 @@ import { fraction } from "../../../../lib/nodes/logos/files/deployment.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files/files.ts";
 import { returnConfig, timersConfig } from "../../../../lib/nodes/logos/files/settings.ts";
 import { dialectsOf } from "../../../../lib/nodes/logos/generations/releases.ts";
+import { contradictsItself } from "../../../../lib/nodes/logos/generations/v0.4/dialects.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
 import { chainEntries } from "../../../../lib/plan/describe/chain.ts";
 import { RefusedPlan } from "../../../../lib/plan/written.ts";
@@ -314,5 +315,18 @@ test("a plan whose drive would end before its last era begins isn't run as it is
   const epoch = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
   assert.deepEqual(await refusals(() => planned({ epoch, eras: [{ epoch: 9 }] })), [
     "the last era begins after 1350s, but the drive lasts only 3m",
+  ]);
+});
+
+test("eras that are out of order are refused, and a patch that contradicts its era's options is found", async () => {
+  assert.deepEqual(await refusals(() => planned({ eras: [{ epoch: 2 }, { epoch: 1 }] })), [
+    "chainWith eras: the era of epoch 1 comes after that of epoch 2",
+  ]);
+  const patchedWith = (cryptarchia: Record<string, number>) =>
+    contradictsItself({ epoch: 1, blockTransactions: 1, patch: { cryptarchia } });
+  assert.deepEqual([{ max_transactions: 500 }, { max_transactions: 1 }, { max_uncles: 2 }].map(patchedWith), [
+    true,
+    false,
+    false,
   ]);
 });

@@ -1,4 +1,5 @@
 /** Releases 0.4, which added a schedule of eras, a keystore, and settings for what used to be constants. */
+import { isDeepStrictEqual } from "node:util";
 import type { Json } from "../../../../model/json.ts";
 import type { Era } from "../../../../model/node/chain-definition.ts";
 import { isObject, merge } from "../../../merge.ts";
@@ -125,6 +126,12 @@ function changesOf({ uncleWindow, blockTransactions, blockBytes, minStake, patch
     ...(minStake && { sdp_config: { min_stake: { threshold: minStake } } }),
   };
   return merge({ cryptarchia }, patch);
+}
+
+/** Returns true if an era's patch gives another value to a parameter that one of its options sets. */
+export function contradictsItself(era: Era): boolean {
+  const whole = changesOf(era);
+  return !isDeepStrictEqual(whole, merge(whole, changesOf({ ...era, patch: {} })));
 }
 
 const memberOf = (value: Json | undefined, key: string) => (value && isObject(value) ? value[key] : undefined);
