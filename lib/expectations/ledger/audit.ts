@@ -16,7 +16,6 @@ import type { HeaderId, NotePublicKey } from "../../model/chain/types.ts";
 import { Timeline } from "../../model/evidence/folds/timeline.ts";
 import type { StopKind } from "../../model/expectation.ts";
 import type { BlockFeed } from "../../model/feed.ts";
-import { countFilling } from "../../model/node/chain-definition.ts";
 import type { Account, ChainLedger } from "../../model/node/chain-ledger.ts";
 import { type StatusError, serverErrorOf } from "../../model/node/status-error.ts";
 import type { RunContext } from "../../model/run-context.ts";
@@ -371,9 +370,7 @@ class Audit {
       if (funded.node !== visit.name) continue;
       const state = funded.type === "chosen" ? this.#replay.known(funded.tip) : undefined;
       const result =
-        funded.type === "chosen"
-          ? state && unusableNote(visit, funded, state)
-          : leftOut(visit, funded, countFilling(this.#ctx.plan));
+        funded.type === "chosen" ? state && unusableNote(visit, funded, state) : leftOut(visit, funded, this.#ctx.plan);
       // Leave the payment for a later audit if it was funded at a newer tip than the one that this audit checks.
       const tip = this.#ctx.feed.block(funded.type === "chosen" ? funded.tip : funded.shownTip);
       if (result === "open" || (tip?.height ?? 0) > visit.state.block.height) continue;

@@ -1,7 +1,9 @@
 /** Checks that the payments which a node's wallet funds get into the chain. */
 
 import type { HeaderId } from "../../model/chain/types.ts";
+import { countFilling, isEraBetween } from "../../model/node/chain-definition.ts";
 import type { Funding } from "../../model/node/chain-ledger.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { blockText, type ModelState, notesOf } from "./state.ts";
 import { findingOn, type Visit } from "./visit.ts";
@@ -35,14 +37,13 @@ export function unusableNote(
 /**
  * Checks that a payment which a node built and submitted is in the node's own next block at the latest. The node
  * doesn't report which notes it used, so the model excuses anything that could have invalidated the payment: another
- * use of the payer's notes, a fork, a fault, a new price or a full block.
- * @param mostTxs a block with this many transactions may be full under the plan's limits
+ * use of the payer's notes, a fork, a fault, a new price, a new era or a full block.
  * @returns `open` if the node hasn't made that block yet
  */
 export function leftOut(
   visit: Visit,
   funded: Extract<Funded, { type: "submitted" }>,
-  mostTxs: number,
+  plan: Plan,
 ): Violation | "open" | null {
   const { line, feed, activity, timeline, name } = visit;
   const { tx, payers, shownTip, slot, t } = funded;
@@ -50,6 +51,7 @@ export function leftOut(
   const start = line[from];
   if (!start || visit.state.included.get(tx) || !timeline.isCalmSince(t)) return null;
   const { prices } = start.last;
+  const slotOf = ({ block }: ModelState) => feed.block(block.id)?.slot ?? 0;
   for (const state of line.slice(0, from).reverse()) {
     const { block, last } = state;
     const isUnspoilt =
@@ -57,12 +59,13 @@ export function leftOut(
       last.prices?.execution === prices.execution &&
       last.prices.storage === prices.storage &&
       !last.mayBeFull &&
-      last.txs.length < mostTxs &&
+      last.txs.length < countFilling(plan) &&
+      !isEraBetween(plan, slotOf(start), slotOf(state)) &&
       !state.unknown.has("notes") &&
       activity.rivalsOf(block).length === 0 &&
       payers.every((key) => notesOf(state, key) === notesOf(start, key));
     if (!isUnspoilt) return null;
-    if (feed.leaderOf(block.id) !== name || (feed.block(block.id)?.slot ?? 0) < slot + SPARE_SLOTS) continue;
+    if (feed.leaderOf(block.id) !== name || slotOf(state) < slot + SPARE_SLOTS) continue;
     const locked = payers.flatMap((key) => notesOf(state, key)).find(({ id }) => state.locked.has(id));
     const hint = locked ? `; the payer's note ${locked.id} is locked` : "";
     const text = `funded and accepted transaction ${tx}, but left it out of its own ${blockText(block)}, although the payer's notes and the prices had not changed${hint}`;

@@ -10,7 +10,7 @@ import { smallestPassing } from "../../model/evidence/judgement/bisect.ts";
 import type { Span } from "../../model/evidence/span.ts";
 import { atTime, counted, names } from "../../model/evidence/text.ts";
 import type { Evidence } from "../../model/expectation.ts";
-import { countFilling } from "../../model/node/chain-definition.ts";
+import { countFilling, isEraBetween } from "../../model/node/chain-definition.ts";
 import { percentOf, percentText } from "../judging/judgements.ts";
 import { casesToProve } from "../judging/limits.ts";
 
@@ -102,6 +102,8 @@ export function droppersOf(
       const again = life.acceptances[i + 1];
       const until = again?.t ?? window.closedAt;
       if (duplicate || !block || block.t >= until || (life.block && life.block.slot < block.slot)) continue;
+      const signedAt = Math.min(from, chain.blocks.get(block.parent)?.slot ?? from);
+      if (isEraBetween(evidence.plan, signedAt, block.slot)) continue;
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
       if (!lost || block.txs.includes(life.tx ?? "") || !isUndisturbed(node, t, until)) continue;

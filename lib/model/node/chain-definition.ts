@@ -136,6 +136,12 @@ export function epochSlots({ chain, consensus: { k, f } }: Network): number {
   return (stakeStabilization + nonceBuffer + nonceStabilization) * Math.floor(k / f);
 }
 
+/** Returns true if an era begins after one slot, and by another. That makes earlier transactions invalid. */
+export function isEraBetween(plan: Network, after: number, until: number): boolean {
+  const firstSlots = plan.chain?.eras?.map(({ epoch }) => epoch * epochSlots(plan)) ?? [];
+  return firstSlots.some((slot) => after < slot && slot <= until);
+}
+
 /** Returns the lowest limits that the plan sets for the blocks of any era. A limit that it doesn't set is infinite. */
 export function leastBlockLimits({ chain }: Pick<Network, "chain">): { readonly txs: number; readonly bytes: number } {
   const { eras = [], settings = {} } = chain ?? {};

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { transactionInclusion } from "../../../lib/expectations/transaction-inclusion.ts";
+import type { Plan } from "../../../lib/model/plan.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
 const plan = planOf({ validators: 3, executors: 0 });
@@ -20,8 +21,9 @@ interface Story {
   readonly paused?: boolean;
   /** True if a longer branch than that of validator-1 existed when it accepted the transactions. */
   readonly forked?: boolean;
-  /** True if a block takes only one transaction, and those of validator-1 have another. */
+  /** True if the blocks of validator-1 have another transaction. */
   readonly full?: boolean;
+  readonly chain?: Plan["chain"];
 }
 
 function run({
@@ -32,8 +34,9 @@ function run({
   paused = false,
   forked = false,
   full = false,
+  chain,
 }: Story): Recording {
-  const recording = new Recording(full ? { ...plan, chain: { settings: { blockTransactions: 1 } } } : plan);
+  const recording = new Recording({ ...plan, chain });
   recording.boot().opened(2, 0);
   const names = Array.from({ length: taken }, (_, n) => `tx${n}`);
   const ask = (t: number, node: string, tx: string, n: number, known: boolean) =>
@@ -72,7 +75,21 @@ test("the transaction-inclusion check names a node that drops accepted transacti
 });
 
 test("the transaction-inclusion check blames no node for a block that has as many transactions as the plan allows", () => {
-  assert.equal(judge(run({ taken: 25, again: 8, full: true })).outcome, "passed");
+  const chain = { settings: { blockTransactions: 1 } };
+  assert.equal(judge(run({ taken: 25, again: 8, full: true, chain })).outcome, "passed");
+  assert.equal(judge(run({ taken: 25, again: 8, full: true })).outcome, "failed");
+});
+
+test("a leader may drop the transactions of an era that has just ended", () => {
+  const epoch = { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 };
+  const outcomeWithEraAt = (first: number) => {
+    const recording = run({ taken: 25, again: 8, chain: { epoch, eras: [{ epoch: first }] } });
+    const evidence = recording.evidence();
+    // Each epoch has 6 slots.
+    const short = { ...evidence.plan, consensus: { ...plan.consensus, k: 1, f: 0.5 } };
+    return transactionInclusion.judge({ ...evidence, plan: short }, optionsOf(transactionInclusion)).outcome;
+  };
+  assert.deepEqual([1, 3].map(outcomeWithEraAt), ["passed", "failed"]);
 });
 
 test("the transaction-inclusion check blames no node when the number of dropped transactions could be due to chance", () => {
