@@ -86,8 +86,9 @@ export function judgedStops(events: readonly RunEvent[]): Stop[] {
 /** Returns true if a node that had to be killed had reached its exit, where a proof under way can hold it up. */
 function mayWaitForProof({ panic, wasServing }: Stop, all: readonly Stop[], { events, plan }: Evidence): boolean {
   const ended = all.filter(({ outcome }) => outcome !== "killed");
-  // A slow proof can delay some stops, but it can't explain a build that had to be killed at every stop.
-  if (wasServing || (all.length > 1 && ended.length === 0)) return false;
+  // A slow proof can delay some stops, but it can't explain a build that had to be killed at every stop. If a panic
+  // shows that the exit had begun, a few such stops may still be chance.
+  if (wasServing || (all.length > (panic ? 3 : 1) && ended.length === 0)) return false;
   // A panic shows that the node had begun its exit. With Blend, nodes make proofs all the time, however quick each is.
   if (panic) return costlyProof(events) !== undefined || blendDelaySlots(plan) > 0;
   const isPanicDue = ended.length > 0 && ended.every((stop) => stop.panic);

@@ -69,6 +69,13 @@ export class Stage {
     return type === "transaction" ? this.transaction(String(value)) : value;
   }
 
+  /** Keeps a value for later Gherkin steps. It is a step of its own, so that its Gherkin step doesn't look empty. */
+  async record(mark: string, value: number): Promise<void> {
+    await this.steps.step(`record ${value} as the ${mark}`, async () => this.marks.set(mark, value), {
+      mayBeEmpty: true,
+    });
+  }
+
   node(name: string): StepNode {
     const node = this.steps.nodes[this.cast.nodes.indexOf(name)];
     if (node) return node;

@@ -110,6 +110,7 @@ test("a node that hangs at shutdown counts as the prover's known bug only if pro
   assert.equal(isKnown(400, {}, { wasServing: true }), false, "the node has ignored the signal");
   assert.equal(isKnown(400, { panic }), false, "the node hasn't got as far as the other");
   assert.equal(isKnown(400, { panic }, { panic }), true);
+  assert.equal(isKnown(400, { ...KILLED, panic }, { panic }), true, "two hangs in the exit may be chance");
 });
 
 test("with Blend, a hang counts as the prover's known bug even with quick proofs, but only after the node began its exit", () => {

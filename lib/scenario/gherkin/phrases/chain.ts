@@ -9,7 +9,7 @@ export const CHAIN_PHRASES: readonly Phrase[] = [
   acting("node {node} alone reaches height {int} in {int} seconds", reachHeight),
   planning("I record node {node} height as {string}", (cast, node, name) => {
     cast.marks.add(`height ${name}`);
-    return async (stage) => stage.marks.set(`height ${name}`, stage.node(node).chain().height);
+    return (stage) => stage.record(`height ${name}`, stage.node(node).chain().height);
   }),
   planning(
     "node {node} reaches {int} blocks beyond recorded height {string} in {int} seconds",

@@ -51,7 +51,7 @@ export const MINING_PHRASES: readonly Phrase[] = onLogos(
     return async (stage) => {
       const holder = stage.holder(wallet);
       const on = holder.isOwn ? holder.home : await stage.bestNode(holder);
-      stage.marks.set(`balance ${name}`, await holder.wallet.balance({ on }));
+      await stage.record(`balance ${name}`, await holder.wallet.balance({ on }));
     };
   }),
   planning(
