@@ -20,7 +20,7 @@ for (const [version, summary] of variants({
   usual: [
     ["0.3.6", `51 of 51 ${WITHOUT_VERSION}`],
     // Release 0.4 checks the proof first, which hides a wrong root and a false uncle. It drops slot 0 without a word.
-    ["0.4.4", `44 of 44 ${WITHOUT_VERSION}`],
+    ["0.4.4", `42 of 42 ${WITHOUT_VERSION}`],
   ],
   thorough: [["0.0.0", "53 of 53 offers tested"]],
 })) {

@@ -98,6 +98,9 @@ const OWN_CHAIN: Dialect = {
     "slot-zero": null,
     "uncle-with-false-signature": null,
     "uncle-with-false-proof": null,
+    // Only a node's debug log says why it has dropped these blocks from gossip.
+    "unknown-parent": "download",
+    "future-slot": "download",
   },
   stateVersion: 2,
   keyFiles,

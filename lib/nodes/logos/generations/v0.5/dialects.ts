@@ -60,8 +60,8 @@ function dialectOf(form: Form, spellRate: (rate: number) => Json): Dialect {
     ...OF_0_4,
     notes: privateNotes(form),
     downloads: "canonical",
-    // The proof signs the header, so there is no signature to forge. A node checks it before it rebuilds a gossiped block.
-    forgeWays: { ...V0_4.forgeWays, "false-signature": null, "unknown-parent": "download" },
+    // The proof signs the header, so there is no signature to forge.
+    forgeWays: { ...V0_4.forgeWays, "false-signature": null },
     genesis: (order) => genesisBlock(form, order),
     deployment(plan, _chain, genesis) {
       const first = merge(parametersWith(plan, economy()), {
