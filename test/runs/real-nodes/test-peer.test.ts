@@ -19,7 +19,7 @@ const WITHOUT_VERSION = "offers tested; unknown-version doesn't apply to this bu
 for (const [version, summary] of variants({
   usual: [
     ["0.3.6", `51 of 51 ${WITHOUT_VERSION}`],
-    // Release 0.4 checks the proof first, which hides a wrong root and a false uncle. It drops slot 0 without a word.
+    // Release 0.4 checks the proof first, which hides a wrong root and a false uncle. It drops some blocks without a word.
     ["0.4.4", `42 of 42 ${WITHOUT_VERSION}`],
   ],
   thorough: [["0.0.0", "53 of 53 offers tested"]],
