@@ -213,7 +213,11 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
     hasOwnErrors: true,
   },
   probed(
-    get("/wallet/{pk}/balance", ({ key, tip }) => ({ pk: key, tip })),
+    // The young private notes come in a random order, and without those that the node's wallet has reserved.
+    own(
+      get("/wallet/{pk}/balance", ({ key, tip }) => ({ pk: key, tip })),
+      "pending_notes",
+    ),
     (material) => ({
       ...tipProbes(material, { pk: material.key }),
       "a named wallet": material.keys.map((pk) => ({ url: { pk } })),

@@ -39,6 +39,13 @@ test("the title of a differing list counts its items, and quotes no JSON", () =>
   assert.deepEqual(titleOf([block(1)], [block(2)]), ["GET /x gives other items"]);
 });
 
+test("two nodes may list their young private notes in any order, but must agree on the balance", () => {
+  const route = LOGOS_SAMPLES.find(({ path }) => path === "/wallet/{pk}/balance");
+  const wallet = (balance: number, ...pending_notes: string[]) => answer({ balance, pending_notes });
+  assert.deepEqual(mismatches(wallet(5, "aa", "bb"), wallet(5, "bb", "aa"), route), []);
+  assert.equal(mismatches(wallet(5), wallet(6), route).length, 1);
+});
+
 test("two nodes may have different totals to claim, but must agree on the reward for one voucher", () => {
   const route = LOGOS_SAMPLES.find(({ path }) => path === "/leader/claim/vouchers");
   const claimable = (count: number, reward: number) =>
