@@ -72,7 +72,8 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   // The runner has cancelled its request, as the node was busy or downloading. Other checks judge the missing answer.
   {
     name: "late answer",
-    pattern: /^[Cc]ould not send (?:consensus info|header verification result|ledger state|block events|block stream|SDP \w+) through channel/,
+    pattern:
+      /^[Cc]ould not send (?:consensus info|header verification result|ledger state|block events|block stream|SDP \w+) through channel/,
   },
 ];
 
