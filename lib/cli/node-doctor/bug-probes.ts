@@ -41,6 +41,9 @@ const UNKNOWN = "01".repeat(32);
 const UNFUNDED = { type: "transfer", inputs: [{ id: UNKNOWN, pk: UNKNOWN, value: 1 }], outputs: [] } as const;
 const PAY = "POST /wallet/transactions/transfer-funds";
 const STOP_MS = 30_000;
+/** The bug `request-during-stop` shows in about half of the stops during which this many clients keep asking. */
+const CLIENTS = 8;
+const BUSY_STOPS = 12;
 /** Gossip offers a message to further peers for three of its heartbeats, which are a second apart. */
 const GOSSIP_MS = 4_000;
 
@@ -144,6 +147,22 @@ function sending(...actions: readonly RequestAction[]): Probe {
   };
 }
 
+/** Stops a node, and says whether one of the panics of that stop is a known bug. */
+async function stopAndLook(node: Node, fault: KnownFault) {
+  const before = (await node.log()).length;
+  const exit = await node.stop(STOP_MS);
+  const { panics } = finalPanics((await node.log()).slice(before));
+  const has = panics.some(({ message, location = null }) =>
+    recognises(fault, { kind: fault.kind, text: "", fields: { message, location } }),
+  );
+  return { has, panics, exit };
+}
+
+async function isListening({ transport }: Node, signal: AbortSignal): Promise<boolean> {
+  const request = { server: "api", method: "GET", path: "/cryptarchia/info", timeoutMs: STOP_MS, signal } as const;
+  return (await unlessCoded(transport.request(request))) !== undefined;
+}
+
 const PROBES: Readonly<Record<ProbedBug, Probe>> = {
   "refusals-are-500": sending(
     { route: "POST /wallet/sign/ed25519" },
@@ -191,13 +210,25 @@ const PROBES: Readonly<Record<ProbedBug, Probe>> = {
   },
 
   async "panic-at-every-stop"(nodes, fault) {
-    const node = await nodes.online("follower");
-    const before = (await node.log()).length;
-    const exit = await node.stop(STOP_MS);
-    const { panics } = finalPanics((await node.log()).slice(before));
-    if (panics.some(({ message }) => recognises(fault, { kind: fault.kind, text: "", fields: { message } })))
-      return true;
-    return panics.length > 0 || exit?.signal ? undefined : false;
+    const { has, panics, exit } = await stopAndLook(await nodes.online("follower"), fault);
+    return has || (panics.length > 0 || exit?.signal ? undefined : false);
+  },
+
+  async "request-during-stop"(nodes, fault) {
+    const { signal } = nodes.site;
+    for (let left = BUSY_STOPS; left > 0; left--) {
+      const node = await nodes.online("follower");
+      let isOver = false;
+      // Each client asks until the node has closed its port.
+      const clients = Array.from({ length: CLIENTS }, async () => {
+        while (!isOver && (await isListening(node, signal)));
+      });
+      const stopped = stopAndLook(node, fault).finally(() => (isOver = true));
+      const [{ has, exit }] = await Promise.all([stopped, ...clients]);
+      if (has) return true;
+      if (exit?.signal === "SIGKILL") return undefined;
+    }
+    return false;
   },
 
   async "transaction-lookup"(nodes) {

@@ -22,6 +22,7 @@ export const PROBED_BUGS = [
   "block-range-overflow",
   "zero-transfer",
   "panic-at-every-stop",
+  "request-during-stop",
   "transaction-lookup",
   "late-transaction-pending",
   "final-block-served-twice",

@@ -25,6 +25,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
         "too-large-is-500": "present",
         "zero-transfer": "present",
         "dial-nobody": "present",
+        "request-during-stop": "absent",
       });
       for (const { secret } of walletKeys(PLAN)) assert.ok(!saved.includes(secret));
     },
