@@ -23,9 +23,11 @@ import {
   dialectsOf,
   FROM_SOURCE,
   KNOWN_RELEASES,
+  RELEASES,
   releaseAhead,
 } from "./generations/releases.ts";
 import { nodeKeys } from "./keys.ts";
+import { findNewFields, type NewField, withNewFields } from "./unknown/new-fields.ts";
 
 export const PROGRAM = "logos-blockchain-node";
 const GIVE_PATH = `Set the path to ${PROGRAM} with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.`;
@@ -58,6 +60,8 @@ export interface LogosProgram extends Definition, Pick<ProgramForms, "metricsFor
   readonly treatedAs?: string;
   /** For a build from source with a known format: the release that its code leads to. */
   readonly leadsTo?: string;
+  /** The fields that the program needs beyond the files of that release. */
+  readonly newFields?: readonly NewField[];
   readonly ask: AskProgram;
   /** The files of {@link SAMPLE}, which the program accepts. */
   readonly sample: ChainFiles;
@@ -88,19 +92,40 @@ export async function findProgram(
   const refusals = new Set<string>();
   const given = settings.dialect ? [ownDefinition(settings.dialect)] : source?.definitions;
   const guesses: readonly Guess[] = given?.map((definition) => ({ definition })) ?? guessesFor(version, settings);
-  for (const { definition: guessed, ...untried } of guesses) {
-    const definition = guessed.dialect.namesVersion ? await withVersion(guessed, version, ask) : guessed;
+  const tryFiles = async (definition: Definition) => {
     const sample = await definition.define(SAMPLE.plan, SAMPLE.binding);
     const check = (patch?: Json) => refusalOf(ask, START, sample.filesOf("validator-0", patch));
-    const refusal = await check();
-    if (refusal === null) {
+    const found = async () => {
       const leadsTo = releaseAhead(version, definition.dialect);
-      const found = { path, version, fullVersion, ask, sample, metricsForm: await metricsFormOf(check) };
-      return { ...withProviders(definition, check), ...untried, ...(leadsTo && { leadsTo }), ...found };
-    }
+      const facts = { path, version, fullVersion, ask, sample, metricsForm: await metricsFormOf(check) };
+      return { ...withProviders(definition, check), ...(leadsTo && { leadsTo }), ...facts };
+    };
+    return { definition, sample, refusal: await check(), found };
+  };
+  const refused = [];
+  for (const { definition: guessed, ...untried } of guesses) {
+    const tried = await tryFiles(guessed.dialect.namesVersion ? await withVersion(guessed, version, ask) : guessed);
+    const { refusal } = tried;
+    if (refusal === null) return { ...(await tried.found()), ...untried };
+    refused.push(tried);
     // Report only the program's errors for the files of the most likely release. It is no surprise if it refuses the
     // files of other releases.
     if (untried.treatedAs === guesses[0]?.treatedAs) refusals.add(refusal);
+  }
+  const amended = [];
+  // The files of a checkout or a folder are the build's own, and the executable of an image can't be read.
+  for (const { definition, sample, refusal } of source || image ? [] : refused) {
+    const newFields = await findNewFields(path, sample.deployment, async (fields) =>
+      fields.length === 0 ? refusal : (await tryFiles(withNewFields(definition, fields))).refusal,
+    );
+    if (newFields) amended.push({ definition, newFields });
+  }
+  const [closest] = amended.sort((a, b) => a.newFields.length - b.newFields.length);
+  if (closest) {
+    const { definition, newFields } = closest;
+    const treatedAs = [...dialectsNear(version)].find(([dialect]) => dialect === definition.dialect)?.[1];
+    const found = await (await tryFiles(withNewFields(definition, newFields))).found();
+    return { ...found, ...(treatedAs && { treatedAs }), newFields };
   }
   const nearest = settings.version === undefined && guesses[0]?.treatedAs;
   const files =
@@ -135,8 +160,9 @@ function guessesFor(reported: string, { version, keepsKnown }: ProgramSettings):
       definition: ownDefinition(dialect),
       ...(!own?.includes(dialect) && { treatedAs: version }),
     }));
-  const message = `LOGOS_BLOCKCHAIN_NODE_VERSION is ${version}, but only ${KNOWN_RELEASES} are known`;
-  throw new CodedError("NR-NODE-VERSION", message, { hint: "Unset it, so that the nearest release is tried." });
+  const message = `LOGOS_BLOCKCHAIN_NODE_VERSION is ${version}, which is not a release that nomos-run knows`;
+  const hint = `Unset it, so that the nearest release is tried, or use one of ${[...RELEASES.keys()].join(", ")}.`;
+  throw new CodedError("NR-NODE-VERSION", message, { hint });
 }
 
 /**

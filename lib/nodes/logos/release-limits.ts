@@ -7,6 +7,7 @@ import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { type Dialect, isAbleTo, isWhole } from "./dialect.ts";
 import { type LogosProgram, PROGRAM } from "./program.ts";
+import { describeNewFields } from "./unknown/new-fields.ts";
 
 /** The features that a plan needs and this release lacks. */
 export interface ReleaseLimits {
@@ -19,7 +20,7 @@ const NEWER = "use release 0.2.1 or later";
 /** Finds the parts of a plan that this release of the program can't run, and warns of evidence that will be missing. */
 export function releaseLimits(
   plan: Plan,
-  program: Pick<LogosProgram, "version" | "dialect" | "metricsForm" | "treatedAs">,
+  program: Pick<LogosProgram, "version" | "dialect" | "metricsForm" | "treatedAs" | "newFields">,
   { metricsUrl }: Tracing,
 ): ReleaseLimits {
   const release = `${PROGRAM} ${program.version}`;
@@ -45,9 +46,13 @@ function miningValidationErrors({ chain }: Plan, { abilities }: Dialect, release
   return [unsupported("chain.mining", `chainWith sets mining, but ${release} can't mine rewards`, hint)];
 }
 
-function untriedWarnings({ treatedAs }: Pick<LogosProgram, "treatedAs">, release: string): ValidationError[] {
+function untriedWarnings(
+  { treatedAs, newFields }: Pick<LogosProgram, "treatedAs" | "newFields">,
+  release: string,
+): ValidationError[] {
   if (treatedAs === undefined) return [];
-  const message = `${release} is untried: it accepts the files of ${treatedAs}, so the run treats it like that release`;
+  const changed = newFields ? ` with new fields (${describeNewFields(newFields)})` : "";
+  const message = `${release} is untried: it accepts the files of ${treatedAs}${changed}, so the run treats it like that release`;
   return [unsupported("nodeKind", message, "nomos-run doctor --node-bin FILE shows where it differs.")];
 }
 

@@ -56,6 +56,12 @@ export function definitionCalls(
   return {
     async declarations(options) {
       const found = Object.entries(await caller.call(DECLARATIONS, {}, options));
+      // Without this field, a provider that has withdrawn would be blamed for its silence.
+      if (found.some(([, one]) => one.withdraw_at === undefined)) {
+        const difference = "the field withdraw_at is missing or has a new form";
+        caller.transport.onUnknownValue?.(`GET ${DECLARATIONS.path}`, difference);
+        throw caller.malformed(DECLARATIONS, difference);
+      }
       const all = found.map(
         ([id, one]): Declaration => ({
           id,

@@ -6,7 +6,7 @@ import { quic } from "../../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../../real/tracing.ts";
 import { tagged } from "../../real/yaml.ts";
 import type { MetricsForm, NodeDialect } from "../dialect.ts";
-import type { KeyedNode } from "../keys.ts";
+import type { KeyedNode, NodeKeys } from "../keys.ts";
 
 /** Nothing listens at this address, so the node counts slots with its own timer. */
 const NO_TIME_SERVER = "127.0.0.1:1";
@@ -15,7 +15,7 @@ const NO_TIME_SERVER = "127.0.0.1:1";
  * Returns the settings that give a node its place in a test network. Omitted settings keep the node's defaults.
  * @param others all other nodes. A node only dials its peers at startup, so it must know all of them.
  */
-export function placeConfig(dialect: NodeDialect, { bound, keys }: KeyedNode, others: readonly KeyedNode[]): Json {
+export function placeConfig(dialect: NodeDialect, { bound }: KeyedNode, others: readonly KeyedNode[]): Json {
   const { host, listen = host, apiPort, testingPort, peerPort, reach } = bound;
   return {
     network: {
@@ -23,7 +23,6 @@ export function placeConfig(dialect: NodeDialect, { bound, keys }: KeyedNode, ot
         swarm: {
           host: listen,
           port: peerPort,
-          node_key: keys.peer.secret,
           // A long pause drops a node's connections, and only Kademlia's periodic bootstrap finds its peers again. With
           // the default interval of five minutes, the node could finalise its own fork first.
           kademlia: dialect.peerSearch(30),
@@ -44,6 +43,11 @@ export function placeConfig(dialect: NodeDialect, { bound, keys }: KeyedNode, ot
     tracing: { logger: { stdout: true, stderr: false }, level: "INFO" },
     state: { base_folder: "./state" },
   };
+}
+
+/** Returns the setting that gives a node its peer id, for a node that doesn't take it from our keystore. */
+export function identityConfig({ peer }: NodeKeys): { readonly network: Json } {
+  return { network: { backend: { swarm: { node_key: peer.secret } } } };
 }
 
 /** The forms in which a program takes its settings. */

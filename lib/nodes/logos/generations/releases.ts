@@ -9,7 +9,7 @@ const each = (minor: string, patches: readonly number[], dialect: Dialect) =>
   patches.map((patch) => [`${minor}.${patch}`, dialect] as const);
 
 /** The releases whose sources were read, oldest first. */
-const RELEASES = new Map<string, Dialect>([
+export const RELEASES: ReadonlyMap<string, Dialect> = new Map<string, Dialect>([
   ["0.2.0", V0_2_0],
   ...each("0.2", [1, 2, 3, 4], V0_2_1),
   ...each("0.3", [0, 1, 2], V0_3_0),

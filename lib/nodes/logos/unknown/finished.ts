@@ -13,7 +13,7 @@ import type { Json } from "../../../model/plan.ts";
 import { isObject, merge } from "../../merge.ts";
 import type { NetworkPlan } from "../../real/network.ts";
 import type { NodeDialect } from "../dialect.ts";
-import { placeConfig } from "../files/config.ts";
+import { identityConfig, placeConfig } from "../files/config.ts";
 import type { ChainFiles, ChainSource } from "../files/definition.ts";
 import { DEPLOYMENT_FILE, keyedNodes, USER_FILE } from "../files/files.ts";
 import { NODE_DIALECTS } from "../generations/releases.ts";
@@ -53,7 +53,8 @@ export async function readFinished(folder: string, count: number): Promise<Chain
     const filesOf = (name: string, patch?: Json) => {
       const index = nodes.findIndex(({ bound }) => bound.name === name);
       const { config, keystore } = must(given[index], `the file of ${name}`);
-      const place = placeConfig(dialect, must(nodes[index], name), nodes.toSpliced(index, 1));
+      const own = must(nodes[index], name);
+      const place = merge(placeConfig(dialect, own, nodes.toSpliced(index, 1)), identityConfig(own.keys));
       const content = writeYaml(merge(merge(config, place), patch));
       return [{ path: USER_FILE, content }, { path: DEPLOYMENT_FILE, content: deployment }, ...keystore];
     };

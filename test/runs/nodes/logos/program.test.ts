@@ -8,9 +8,16 @@ import type { Clock } from "../../../../lib/core/clock.ts";
 import { CodedError } from "../../../../lib/core/errors.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { DEFAULT_BLEND } from "../../../../lib/model/node/chain-definition.ts";
-import { START } from "../../../../lib/nodes/logos/files/files.ts";
-import { dialectsNear, dialectsOf, KNOWN_RELEASES } from "../../../../lib/nodes/logos/generations/releases.ts";
+import { networkOf, START } from "../../../../lib/nodes/logos/files/files.ts";
+import {
+  dialectsNear,
+  dialectsOf,
+  KNOWN_RELEASES,
+  RELEASES,
+} from "../../../../lib/nodes/logos/generations/releases.ts";
+import { V0_4 } from "../../../../lib/nodes/logos/generations/v0.4/dialects.ts";
 import { findProgram, type LogosProgram, SAMPLE } from "../../../../lib/nodes/logos/program.ts";
+import { describeNewFields } from "../../../../lib/nodes/logos/unknown/new-fields.ts";
 import { askProgram } from "../../../../lib/nodes/real/ask-program.ts";
 import { buildOf, refusalOf } from "../../../../lib/nodes/real/program.ts";
 import { scratch } from "../../../support/program.ts";
@@ -70,6 +77,8 @@ const MACHINES: Readonly<Record<string, number>> = { x86_64: 62, aarch64: 183 };
 
 const GIVE = "Set the path to logos-blockchain-node with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.";
 const NEWER = "Use a newer system, such as Debian 13 or Ubuntu 24.04, or build the node on this machine.";
+const CONSENSUS = parse(networkOf(SAMPLE.plan, SAMPLE.binding, V0_4).deployment, { logLevel: "silent" }).eras[0]
+  .cryptarchia;
 const NEWEST = KNOWN_RELEASES.split(" ").at(-1);
 const OTHER_BUILDS = "For another build, name its checkout with --node-source, or its files with --node-files.";
 
@@ -238,6 +247,60 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.equal((await find(like("0.0.0", "0.4.4"), { version: "0.4.4" })).treatedAs, "0.4.4");
   });
 
+  /** A build of release 0.4.4 that renames `security_param`, adds a field, and carries the text of its own file. */
+  const withOtherFields = (depth: string, extra = "") =>
+    script(
+      'refuse() { echo "Error: $1" >&2; exit 1; }',
+      'if [ "$1" != --version ]; then',
+      "  grep -q finality_depth deployment.yaml || refuse 'missing field `finality_depth`'",
+      "  grep -q max_orphans deployment.yaml || refuse 'missing field `max_orphans`'",
+      `  grep -q security_param deployment.yaml && refuse 'Unrecognized fields in value: ["eras.0.cryptarchia.security_param"]'`,
+      "  sed -i '/max_orphans/d; s/finality_depth/security_param/' deployment.yaml",
+      "fi",
+      `STAND_IN_VERSION=0.4.4 exec ${STAND_IN} "$@"`,
+      "other text: max_orphans: 1!V2",
+      "cryptarchia:",
+      ...Object.keys(CONSENSUS).flatMap((key) => (key === "security_param" ? [] : [`  ${key}: 1`, "  # A comment"])),
+      `  finality_depth: ${depth}`,
+      extra,
+      "blend:",
+      "  common:",
+      "    num_blend_layers: 1",
+      "    max_orphans: 7",
+      "\u0001binary data",
+    );
+
+  it("a build with a new field gets its own value for it, and a renamed field keeps the run's value", async (t) => {
+    const found = await find(program(t, withOtherFields("120")));
+    assert.equal(found.treatedAs, "0.4.4");
+    assert.equal(
+      describeNewFields(found.newFields ?? []),
+      "max_orphans gets the build's own value, finality_depth gets the value of security_param",
+    );
+    const eras = [{ epoch: 2, uncleWindow: 3 }];
+    const plan = { ...SAMPLE.plan, consensus: { ...SAMPLE.plan.consensus, k: 17 }, chain: { eras } };
+    const chain = await found.define(plan, { ...SAMPLE.binding });
+    const file = chain.filesOf("validator-0").find(({ path }) => path === "deployment.yaml");
+    assert.equal(file?.content, chain.deployment);
+    const values = (key: string) =>
+      [...chain.deployment.matchAll(new RegExp(`"${key}": (.*)`, "g"))].map(([, one]) => one);
+    assert.deepEqual(["finality_depth", "max_orphans", "security_param"].map(values), [["17", "17"], ["7", "7"], []]);
+    assert.equal(await refusalOf(found.ask, START, chain.filesOf("validator-0")), null);
+  });
+
+  it("a build is refused if it's unclear which new field takes the run's value", async (t) => {
+    for (const content of [withOtherFields("2 hours"), withOtherFields("120", "  soft_depth: 3")]) {
+      await assert.rejects(find(program(t, content)), { code: "NR-NODE-VERSION", message: /finality_depth/ });
+    }
+  });
+
+  it("a node with a keystore gets its peer id from there alone", async (t) => {
+    const userFile = async (version: string) =>
+      `${(await find(program(t, reporting(version)))).sample.filesOf("validator-0")[0]?.content}`;
+    assert.doesNotMatch(await userFile("0.4.4"), /node_key/);
+    assert.match(await userFile("0.3.6"), /node_key/);
+  });
+
   it("findProgram rejects an unknown version that accepts no known files", async (t) => {
     const path = program(
       t,
@@ -249,7 +312,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
     await refuses(
       find(path, { version: "0.5" }),
-      `NR-NODE-VERSION LOGOS_BLOCKCHAIN_NODE_VERSION is 0.5, but only ${KNOWN_RELEASES} are known | Unset it, so that the nearest release is tried.`,
+      `NR-NODE-VERSION LOGOS_BLOCKCHAIN_NODE_VERSION is 0.5, which is not a release that nomos-run knows | Unset it, so that the nearest release is tried, or use one of ${[...RELEASES.keys()].join(", ")}.`,
     );
   });
 

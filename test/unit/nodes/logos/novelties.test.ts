@@ -8,7 +8,7 @@ import { LOGOS_ROUTES } from "../../../../lib/nodes/logos/api/routes.ts";
 import { BLOCK_EVENTS, PRICES, SERVICE_ROUTES } from "../../../../lib/nodes/logos/api/service-client.ts";
 import { differenceIn } from "../../../../lib/nodes/logos/assumptions/answers.ts";
 import { HOLDINGS, PENDING } from "../../../../lib/nodes/logos/chain-ledger.ts";
-import { BLEND_INFO, DECLARATIONS, PHASE } from "../../../../lib/nodes/logos/services.ts";
+import { BLEND_INFO, DECLARATIONS, definitionCalls, PHASE } from "../../../../lib/nodes/logos/services.ts";
 import { USAGE } from "../../../../lib/nodes/logos/transactions/market.ts";
 import { BLOCK_OPERATIONS } from "../../../../lib/nodes/logos/transactions/operations.ts";
 import { withNovelties } from "../../../stand-in/command/novelties.ts";
@@ -98,4 +98,19 @@ test("an unknown state of the chain is taken from the phase, and stays unknown i
   };
   const modes = await Promise.all(["Following", "ProlongedBootstrapPeriod", "Novel"].map(readMode));
   assert.deepEqual(modes, ["Online", "Bootstrapping", "Unknown"]);
+});
+
+test("a declaration whose withdrawal can't be read doesn't count as standing, and the run goes on", async () => {
+  const { answer } = recorded.exchanges.find(({ path }) => path === DECLARATIONS.path) ?? assert.fail();
+  for (const changed of ['"withdraw_at":{"Epoch":3}', '"leaves_at":3']) {
+    const told: string[] = [];
+    const caller = new Caller("validator-0", {
+      request: async () => ({ status: 200, text: answer.replace('"withdraw_at":null', changed) }),
+      close: async () => undefined,
+      onUnknownValue: (route) => void told.push(route),
+      onUnknownForm: () => assert.fail("an unknown form ends the run"),
+    });
+    await assert.rejects(async () => await definitionCalls(caller).declarations?.(), { message: /withdraw_at/ });
+    assert.equal(told[0], "GET /mantle/sdp/declarations");
+  }
 });

@@ -6,6 +6,7 @@ import type { NetworkPlan } from "../../../real/network.ts";
 import { tagged } from "../../../real/yaml.ts";
 import { declarationOf, earlyId, idOfDeclaration } from "../../declarations.ts";
 import type { Dialect, KeyRing } from "../../dialect.ts";
+import { identityConfig } from "../../files/config.ts";
 import { blendSettingsOf, commonParameters, minStakeOf, uncleParameters } from "../../files/deployment.ts";
 import { type GenesisBlock, type GenesisForm, genesisBlock } from "../../files/genesis.ts";
 import { OPEN_NOTES } from "../../transactions/open-notes.ts";
@@ -52,6 +53,7 @@ function keysConfig(keys: KeyRing): Json {
   const owned = [keys.blend, keys.stake, keys.fees, ...keys.wallets];
   const stored = [keys.blendSigning, ...owned, ...keys.others];
   return {
+    ...identityConfig(keys),
     blend: {
       non_ephemeral_signing_key_id: keys.blendSigning.public,
       core: { zk: { secret_key_kms_id: keys.blend.public } },
