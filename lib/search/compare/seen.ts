@@ -7,6 +7,7 @@ import type { EventData } from "../../model/events/events.ts";
 import type { KnownFault } from "../../model/node/known-fault.ts";
 import type { NodeKind } from "../../model/node/node-kind.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
+import type { Observed } from "../observed.ts";
 import type { Side } from "../runs/entries.ts";
 import type { Table } from "../runs/table.ts";
 import { roleOf } from "../triage/identity.ts";
@@ -59,7 +60,7 @@ export class Seen {
   readonly by: Readonly<Record<Side, Shown>> = { new: new Shown(), old: new Shown(), mixed: new Shown() };
   /** The names of the bugs with a single cause that the old build has shown, for the results of other shards. */
   readonly oldFaults = new Set<string>();
-  /** What the networks of both builds have shown that passed the check `compatibility`. */
+  /** The failures of mixed networks that passed the check `compatibility`. */
   readonly whileCompatible = new Shown();
   readonly wording = new Wording();
   /** What the old build has shown in the saved scenarios that have the same environment variables as this search. */
@@ -78,8 +79,10 @@ export class Seen {
   }
 
   /** Loads what earlier searches have seen on the same old build, with the same variables, settings and clock. */
-  recall({ rows, earlierRows }: Table, oldBuild: EventData<"build.found">): void {
+  recall({ rows, earlierRows }: Table, oldBuild: NonNullable<Observed["build"]> & EventData<"build.found">): void {
     this.#oldBuild = oldBuild;
+    // A script's checksum doesn't cover the program that it starts.
+    if (oldBuild.scriptPath !== undefined) return;
     const own = rows.find(({ side }) => side === "old");
     // Skip runs without a trial number: they may come from a saved file, which has its own variables and settings.
     const earlier = earlierRows.filter(

@@ -27,7 +27,7 @@ export interface Symptom {
   /** The panic or the list that the symptom is about. */
   readonly subject?: string | undefined;
   readonly route?: string | undefined;
-  /** What it shows to be wrong: the depth of a node's last final block, that block, or an answer that changes with it. */
+  /** The wrong value: the depth of a node's last final block, that block, or an answer that changes with it. */
   readonly finality?: "depth" | "block" | "effect" | undefined;
   /** True if an earlier search has saved it. */
   readonly isOld?: boolean;

@@ -16,7 +16,7 @@ import type { Scenario, Table } from "../../../../lib/search/runs/table.ts";
 import type { Trace } from "../../../../lib/search/triage/failure.ts";
 import type { Role } from "../../../../lib/search/triage/identity.ts";
 import type { Lead } from "../../../../lib/search/triage/lead.ts";
-import { hasManyCauses, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
+import { hasManyCauses, nameOf, observationsOf, Shown } from "../../../../lib/search/triage/observations.ts";
 import type { Trial } from "../../../../lib/search/trial.ts";
 import { caused, panicked } from "../../../support/failures.ts";
 import { SLOW } from "../../../support/marks.ts";
@@ -206,6 +206,24 @@ test("a run of the old build that had no chance to show a bug is no evidence tha
       decided((side) => (side === "new" ? bug() : blind)),
       { state: "undecided", runs: 3 },
     );
+});
+
+test("earlier runs of a script don't count, because it may start another program by now", () => {
+  const observations = observationsOf(bug());
+  const row = {
+    side: "old",
+    trial: 1,
+    program: "same",
+    clock: "real",
+    scenario: "one",
+    seen: observations.map(nameOf),
+  };
+  const isRecalled = (old: { version: string; scriptPath?: string }) => {
+    const seen = new Seen({} as WrittenDocument, { program: {} } as NodeKind);
+    seen.recall({ rows: [row], earlierRows: [row] } as unknown as Table, old);
+    return observations.some((one) => seen.has("old", one));
+  };
+  assert.deepEqual([{ version: "1" }, { version: "1", scriptPath: "/node.sh" }].map(isRecalled), [true, false]);
 });
 
 test("a rare known bug is presumed old in any commit of the node, unless the commit is known to have the fix", () => {
