@@ -87,8 +87,8 @@ export function judgedStops(events: readonly RunEvent[]): Stop[] {
 function mayWaitForProof({ panic, wasServing }: Stop, all: readonly Stop[], { events, plan }: Evidence): boolean {
   const ended = all.filter(({ outcome }) => outcome !== "killed");
   // A slow proof can delay some stops, but it can't explain a build that had to be killed at every stop. If a panic
-  // shows that the exit had begun, a few such stops may still be chance.
-  if (wasServing || (all.length > (panic ? 3 : 1) && ended.length === 0)) return false;
+  // shows that the exit had begun, two such stops may still be chance.
+  if (wasServing || (all.length > (panic ? 2 : 1) && ended.length === 0)) return false;
   // A panic shows that the node had begun its exit. With Blend, nodes make proofs all the time, however quick each is.
   if (panic) return costlyProof(events) !== undefined || blendDelaySlots(plan) > 0;
   const isPanicDue = ended.length > 0 && ended.every((stop) => stop.panic);

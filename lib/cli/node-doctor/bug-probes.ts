@@ -226,7 +226,7 @@ const PROBES: Readonly<Record<ProbedBug, Probe>> = {
       const stopped = stopAndLook(node, fault).finally(() => (isOver = true));
       const [{ has, exit }] = await Promise.all([stopped, ...clients]);
       if (has) return true;
-      if (exit?.signal === "SIGKILL") return undefined;
+      if (exit?.signal) return undefined;
     }
     return false;
   },
@@ -259,10 +259,15 @@ const PROBES: Readonly<Record<ProbedBug, Probe>> = {
     await Promise.all([nodes.included(leader, sealed.id), clock.sleep(GOSSIP_MS, signal)]);
     const follower = await nodes.online("follower");
     await nodes.included(follower, sealed.id);
-    await follower.client.ledger?.submit(sealed, signal);
-    // Give the node one more block, with which it may clean its mempool.
-    const { height } = await follower.client.info({ signal });
-    await nodes.until(follower, (info) => info.height > height);
+    const offer = async () => {
+      const refusal = await follower.client.ledger?.submit(sealed, signal);
+      // Give the node one more block, with which it may clean its mempool.
+      const { height } = await follower.client.info({ signal });
+      await nodes.until(follower, (info) => info.height > height);
+      return refusal;
+    };
+    // A node that has only just started may refuse for another reason.
+    if (await offer()) await offer();
     return (await follower.caller.call(PENDING, {}, { signal })).includes(sealed.id);
   },
 

@@ -15,6 +15,7 @@ import { ESSENTIAL, refusedTrial, type Tried, tryAll } from "../../nodes/logos/a
 import { LOGOS_KNOWN_FAULTS } from "../../nodes/logos/known-faults.ts";
 import { findProgram, type LogosProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import { chooseProofs } from "../../nodes/logos/proofs.ts";
+import { describeFiles } from "../../nodes/logos/unknown/new-fields.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { printable } from "../../report/printable.ts";
 import { paintFor, wrap } from "../../report/screen.ts";
@@ -65,7 +66,7 @@ export async function examineNode(
     });
   await orWriteError(makeFolder(out), out);
   const notes = notesTo(context.errors);
-  const { fullVersion = null, treatedAs, proofs } = "refusal" in program ? {} : program;
+  const { fullVersion = null, treatedAs, newFields, proofs } = "refusal" in program ? {} : program;
   const version = printable(
     fullVersion === null ? PROGRAM : `${PROGRAM} ${fullVersion}${proofs ? " with dev proofs" : ""}`,
   );
@@ -105,7 +106,9 @@ export async function examineNode(
     const result = { v: 1, build: BUILD, version: fullVersion, treatedAs, clock: used, proofs, assumptions, knownBugs };
     const file = join(out, `doctor-${runId}.json`);
     await writeFileAtomically(file, `${JSON.stringify({ ...result, exchanges }, null, 2)}\n`);
-    const build = treatedAs ? `${version}, an untried version that takes the files of ${treatedAs}` : version;
+    const build = treatedAs
+      ? `${version}, an untried version that takes ${describeFiles(treatedAs, newFields)}`
+      : version;
     const title = used === "fast" ? `${build}, on the fast clock` : build;
     context.output.write(
       asJson

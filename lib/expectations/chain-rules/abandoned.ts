@@ -5,7 +5,7 @@ import type { HeaderId } from "../../model/chain/types.ts";
 import type { SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { foldProposals } from "../../model/evidence/folds/leaders.ts";
 import { atTime, counted } from "../../model/evidence/text.ts";
-import { epochSlots, leastBlockLimits } from "../../model/node/chain-definition.ts";
+import { blockLimitsAt, epochSlots } from "../../model/node/chain-definition.ts";
 import type { Violation } from "../../model/verdict.ts";
 import { ROOMY } from "../judging/resends.ts";
 import { breach, type Facts, isOnlineAt, moves, short } from "./facts.ts";
@@ -61,9 +61,9 @@ function mayBeOfEarlierEra({ plan, blocks }: Facts, tx: string, { slot }: SeenEv
 }
 
 /** Returns true if a block is known to have had room for more transactions. */
-export function hadRoom(facts: Facts, { block, txs }: SeenEvent): boolean {
+export function hadRoom(facts: Facts, { block, slot, txs }: SeenEvent): boolean {
   const bytes = facts.all("block.used").find((used) => used.block === block)?.bytes ?? Infinity;
-  const limits = leastBlockLimits(facts.plan);
+  const limits = blockLimitsAt(facts.plan, slot);
   const mostTxs = Math.min(ROOMY.txs, limits.txs);
   // Half of an era's limit leaves room for any transaction that is as large as those which the block has.
   const mostBytes = Math.min(ROOMY.bytes, limits.bytes / 2);

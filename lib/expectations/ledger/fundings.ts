@@ -59,7 +59,7 @@ export function leftOut(
       last.prices?.execution === prices.execution &&
       last.prices.storage === prices.storage &&
       !last.mayBeFull &&
-      last.txs.length < countFilling(plan) &&
+      last.txs.length < countFilling(plan, slotOf(state)) &&
       !isEraBetween(plan, slotOf(start), slotOf(state)) &&
       !state.unknown.has("notes") &&
       activity.rivalsOf(block).length === 0 &&

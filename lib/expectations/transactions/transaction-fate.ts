@@ -83,10 +83,9 @@ export function droppersOf(
   falseAlarm = FALSE_ALARM,
 ): readonly Dropper[] {
   const chain = foldChain(evidence.events, window.closedSeq);
-  const mostTxs = Math.min(MAX_BLOCK_TXS / 2, countFilling(evidence.plan));
   const led = Map.groupBy(
     [...chain.blocks.values()]
-      .filter(({ txs }) => txs.length < mostTxs)
+      .filter(({ txs, slot }) => txs.length < Math.min(MAX_BLOCK_TXS / 2, countFilling(evidence.plan, slot)))
       .toSorted((a, b) => a.slot - b.slot || a.t - b.t),
     ({ leader }) => leader,
   );

@@ -142,19 +142,23 @@ export function isEraBetween(plan: Network, after: number, until: number): boole
   return firstSlots.some((slot) => after < slot && slot <= until);
 }
 
-/** Returns the lowest limits that the plan sets for the blocks of any era. A limit that it doesn't set is infinite. */
-export function leastBlockLimits({ chain }: Pick<Network, "chain">): { readonly txs: number; readonly bytes: number } {
-  const { eras = [], settings = {} } = chain ?? {};
+/** Returns the limits that the plan sets for the block of a slot. A limit that it doesn't set is infinite. */
+export function blockLimitsAt(plan: Network, slot: number): { readonly txs: number; readonly bytes: number } {
+  const { eras = [], settings = {} } = plan.chain ?? {};
+  const begun = eras.filter(({ epoch }) => epoch * epochSlots(plan) <= slot);
   return {
-    txs: Math.min(...[settings, ...eras].flatMap((one) => one.blockTransactions ?? [])),
-    bytes: Math.min(...eras.flatMap((one) => one.blockBytes ?? [])),
+    txs: [settings, ...begun].flatMap((one) => one.blockTransactions ?? []).at(-1) ?? Infinity,
+    bytes: begun.flatMap((one) => one.blockBytes ?? []).at(-1) ?? Infinity,
   };
 }
 
+/** The bytes of transactions that a real node's block usually holds. */
+export const USUAL_BLOCK_BYTES = 2 * 2 ** 20;
+
 /** Returns how many transactions of unknown size may fill a block under the plan's own limits. */
-export function countFilling(plan: Pick<Network, "chain">): number {
-  const { txs, bytes } = leastBlockLimits(plan);
-  return bytes < Infinity ? 1 : txs;
+export function countFilling(plan: Network, slot: number): number {
+  const { txs, bytes } = blockLimitsAt(plan, slot);
+  return bytes < USUAL_BLOCK_BYTES ? 1 : txs;
 }
 
 /** Returns how long the nodes have to wait for slot 0. @param leastMs what the backend needs */

@@ -1,3 +1,5 @@
+import { USUAL_BLOCK_BYTES } from "../../model/node/chain-definition.ts";
+
 export const ratio = (numerator: number, denominator: number) => ({ numerator, denominator });
 
 /**
@@ -7,7 +9,7 @@ export const ratio = (numerator: number, denominator: number) => ({ numerator, d
 export const ECONOMY = {
   max_uncles: 4,
   max_transactions: 1_024,
-  max_transactions_size: 2 * 1_024 * 1_024,
+  max_transactions_size: USUAL_BLOCK_BYTES,
   execution_market: {
     max_gas_per_block: 3_193_460,
     fee_adjustment_rate: ratio(1, 8),

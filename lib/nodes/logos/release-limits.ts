@@ -7,7 +7,7 @@ import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { type Dialect, isAbleTo, isWhole } from "./dialect.ts";
 import { type LogosProgram, PROGRAM } from "./program.ts";
-import { describeNewFields } from "./unknown/new-fields.ts";
+import { describeFiles } from "./unknown/new-fields.ts";
 
 /** The features that a plan needs and this release lacks. */
 export interface ReleaseLimits {
@@ -51,8 +51,7 @@ function untriedWarnings(
   release: string,
 ): ValidationError[] {
   if (treatedAs === undefined) return [];
-  const changed = newFields ? ` with new fields (${describeNewFields(newFields)})` : "";
-  const message = `${release} is untried: it accepts the files of ${treatedAs}${changed}, so the run treats it like that release`;
+  const message = `${release} is untried: it accepts ${describeFiles(treatedAs, newFields)}, so the run treats it like that release`;
   return [unsupported("nodeKind", message, "nomos-run doctor --node-bin FILE shows where it differs.")];
 }
 

@@ -158,7 +158,7 @@ export class Questions {
 
   /**
    * A run puts a node's later symptoms down to its first one, which is only a guess. So they get their own questions
-   * once the first one turns out to be old.
+   * once the first one turns out to be old, or if the user has accepted it.
    */
   #takeFollowers(found: Case, side: Side): void {
     for (const [follower, cause] of side === "old" ? [] : listFollowers(found.first.failures)) {
@@ -166,10 +166,11 @@ export class Questions {
       if (question) getOrMake(this.#followers, question, () => []).push([findingOf(follower), found]);
     }
     for (const [cause, followers] of this.#followers) {
-      if (cause.state !== "in both") continue;
+      const isOld = cause.state === "in both";
+      if (!isOld && !isAccepted(cause.name, this.#options.accept)) continue;
       this.#followers.delete(cause);
       for (const [observation, itsCase] of followers) {
-        const open = () => this.#opened(new ObservationQuestion(observation, cause.side, this.#background, true));
+        const open = () => this.#opened(new ObservationQuestion(observation, cause.side, this.#background, isOld));
         getOrMake(this.#observations, `follower ${observationKey(cause.side, observation)}`, open).add(itsCase);
       }
     }

@@ -192,3 +192,16 @@ test("a panic counts as part of a shutdown only if it follows the stop request, 
     assert.equal(await panicOfStop(chatter(lines), PANIC + chatter(lines)), "boom", `${lines} lines`);
   }
 });
+
+test("three nodes that all hang in their exit aren't excused as the prover's known bug", () => {
+  const recording = new Recording(planOf({ validators: 3, executors: 0 })).boot().opened(1, 0);
+  recording.at(2_000, "proof.timed", { ms: 400 });
+  for (const node of ["validator-0", "validator-1", "validator-2"])
+    recording.at(60_000, "node.stopped", { ...CLEAN, ...KILLED, node, panic: { message: "closed" } });
+  const { violations = [] } = cleanStop.judge(recording.closed(40, 30).evidence(), optionsOf(cleanStop));
+  const hangs = violations.filter(({ kind }) => kind === "no-stop");
+  assert.deepEqual(
+    hangs.map((hang) => LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, hang))),
+    [false, false, false],
+  );
+});

@@ -92,6 +92,16 @@ test("a leader may drop the transactions of an era that has just ended", () => {
   assert.deepEqual([1, 3].map(outcomeWithEraAt), ["passed", "failed"]);
 });
 
+test("an era's limit on bytes excuses no dropped transaction before that era, nor if it is the usual one", () => {
+  for (const era of [
+    { epoch: 5, blockBytes: 2_000 },
+    { epoch: 0, blockBytes: 4 * 2 ** 20 },
+  ]) {
+    const { outcome } = judge(run({ taken: 25, again: 8, full: true, chain: { eras: [era] } }));
+    assert.equal(outcome, "failed", `epoch ${era.epoch}`);
+  }
+});
+
 test("the transaction-inclusion check blames no node when the number of dropped transactions could be due to chance", () => {
   assert.equal(judge(run({ taken: 25, again: 2 })).outcome, "passed");
   assert.equal(judge(run({ taken: 25, again: 4 })).outcome, "failed");

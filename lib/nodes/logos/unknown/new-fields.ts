@@ -4,12 +4,13 @@
  */
 
 import { readFile } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
 import { CodedError } from "../../../core/errors.ts";
 import type { Json } from "../../../model/json.ts";
 import { isObject, merge } from "../../merge.ts";
 import type { Definition } from "../files/definition.ts";
 import { DEPLOYMENT_FILE } from "../files/files.ts";
-import { entriesOf, parseYaml, writeYaml } from "./document.ts";
+import { entriesOf, parseYaml, withValues, writeYaml } from "./document.ts";
 
 type Mapping = { readonly [key: string]: Json };
 
@@ -38,9 +39,9 @@ export async function findNewFields(
 ): Promise<readonly NewField[] | null> {
   let bytes: Buffer | undefined;
   let fields: NewField[] = [];
-  const ours = entriesOf([parseYaml(deployment, "the deployment file")]).flatMap(([, one]) =>
-    isObject(one) ? [one] : [],
-  );
+  // A new field of the header would change the id of the genesis, which the run computes.
+  const document = withValues(parseYaml(deployment, "the deployment file"), { header: null });
+  const ours = entriesOf([document]).flatMap(([, one]) => (isObject(one) ? [one] : []));
   for (let round = 0; round <= MOST_FIELDS; round++) {
     const refusal = await refusalOf(fields);
     if (refusal === null) return fields;
@@ -49,7 +50,8 @@ export async function findNewFields(
     if (missing === undefined && unknown === undefined) return null;
     const text = (bytes ??= await readFile(executable));
     const field = missing ? addedField(missing, ours, text) : renamedField(unknown ?? "", ours, text);
-    if (!field) return null;
+    // A field that has moved got the build's value in its new place, instead of the run's.
+    if (!field || fields.some(({ key }) => key === field.was)) return null;
     // A renamed field first shows as a missing one.
     fields = [...fields.filter(({ key, was }) => was || !field.was || key !== field.key), field];
   }
@@ -64,7 +66,10 @@ function addedField(key: string, ours: readonly Mapping[], executable: Buffer): 
   return pair && { key, value: pair.theirs[key] ?? null, beside: pair.shared };
 }
 
-/** A name counts as changed only if its mapping has lost no other key, and has gained one with the same kind of value. */
+/**
+ * A name counts as changed only if its mapping has lost no other key, and has gained one with the same value. A field
+ * with another value may have another unit or meaning.
+ */
 function renamedField(was: string, ours: readonly Mapping[], executable: Buffer): NewField | undefined {
   const holders = ours.filter((one) => was in one);
   const theirs = [...new Set(holders.flatMap(Object.keys))].flatMap((key) => mappingsWith(key, executable));
@@ -76,10 +81,8 @@ function renamedField(was: string, ours: readonly Mapping[], executable: Buffer)
   const [key, ...others] = Object.keys(pair.theirs).filter((one) => !(one in pair.ours));
   if (key === undefined || others.length > 0) return undefined;
   const value = pair.theirs[key] ?? null;
-  return kindOf(value) === kindOf(pair.ours[was] ?? null) ? { key, value, beside: pair.shared, was } : undefined;
+  return isDeepStrictEqual(value, pair.ours[was]) ? { key, value, beside: pair.shared, was } : undefined;
 }
-
-const kindOf = (value: Json) => (isObject(value) ? Object.keys(value).sort().join() : typeof value);
 
 /** Returns the two mappings that share the most keys. */
 function closestPair(ours: readonly Mapping[], theirs: readonly Mapping[]) {
@@ -129,7 +132,7 @@ export function withNewFields({ dialect, define }: Definition, fields: readonly 
     for (const { key, value: theirs, beside, was = key } of fields) {
       if (!beside.every((other) => other in value)) continue;
       // The plan's patch may set the field under its new name.
-      const amended = merge(was === key ? theirs : (value[was] ?? theirs), value[key]);
+      const amended = merge(was === key ? theirs : (mapping[was] ?? theirs), mapping[key]);
       delete mapping[was];
       mapping[key] = amended;
     }
@@ -147,9 +150,8 @@ export function withNewFields({ dialect, define }: Definition, fields: readonly 
   };
 }
 
-/** Says how the run treats a build's new fields. */
-export function describeNewFields(fields: readonly NewField[]): string {
-  return fields
-    .map(({ key, was }) => `${key} gets ${was ? `the value of ${was}` : "the build's own value"}`)
-    .join(", ");
+/** Names the files that an untried build accepts. */
+export function describeFiles(release: string, fields: readonly NewField[] = []): string {
+  const each = fields.map(({ key, value, was }) => (was ? `${key} for ${was}` : `${key}: ${JSON.stringify(value)}`));
+  return `the files of ${release}${each.length > 0 ? ` (with ${each.join(", ")})` : ""}`;
 }

@@ -17,7 +17,7 @@ import {
 } from "../../../../lib/nodes/logos/generations/releases.ts";
 import { V0_4 } from "../../../../lib/nodes/logos/generations/v0.4/dialects.ts";
 import { findProgram, type LogosProgram, SAMPLE } from "../../../../lib/nodes/logos/program.ts";
-import { describeNewFields } from "../../../../lib/nodes/logos/unknown/new-fields.ts";
+import { describeFiles } from "../../../../lib/nodes/logos/unknown/new-fields.ts";
 import { askProgram } from "../../../../lib/nodes/real/ask-program.ts";
 import { buildOf, refusalOf } from "../../../../lib/nodes/real/program.ts";
 import { scratch } from "../../../support/program.ts";
@@ -247,21 +247,23 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.equal((await find(like("0.0.0", "0.4.4"), { version: "0.4.4" })).treatedAs, "0.4.4");
   });
 
-  /** A build of release 0.4.4 that renames `security_param`, adds a field, and carries the text of its own file. */
-  const withOtherFields = (depth: string, extra = "") =>
+  /** A build of release 0.4.4 that renames `uncle_reference_window_in_block`, adds a field, and carries the text of its own file. */
+  const withOtherFields = (window: string, extra = "") =>
     script(
       'refuse() { echo "Error: $1" >&2; exit 1; }',
       'if [ "$1" != --version ]; then',
-      "  grep -q finality_depth deployment.yaml || refuse 'missing field `finality_depth`'",
+      "  grep -q uncle_window deployment.yaml || refuse 'missing field `uncle_window`'",
       "  grep -q max_orphans deployment.yaml || refuse 'missing field `max_orphans`'",
-      `  grep -q security_param deployment.yaml && refuse 'Unrecognized fields in value: ["eras.0.cryptarchia.security_param"]'`,
-      "  sed -i '/max_orphans/d; s/finality_depth/security_param/' deployment.yaml",
+      `  grep -q uncle_reference_window_in_block deployment.yaml && refuse 'Unrecognized fields in value: ["eras.0.cryptarchia.uncle_reference_window_in_block"]'`,
+      "  sed -i '/max_orphans/d; s/uncle_window/uncle_reference_window_in_block/' deployment.yaml",
       "fi",
       `STAND_IN_VERSION=0.4.4 exec ${STAND_IN} "$@"`,
       "other text: max_orphans: 1!V2",
       "cryptarchia:",
-      ...Object.keys(CONSENSUS).flatMap((key) => (key === "security_param" ? [] : [`  ${key}: 1`, "  # A comment"])),
-      `  finality_depth: ${depth}`,
+      ...Object.keys(CONSENSUS).flatMap((key) =>
+        key === "uncle_reference_window_in_block" ? [] : [`  ${key}: 1`, "  # A comment"],
+      ),
+      `  uncle_window: ${window}`,
       extra,
       "blend:",
       "  common:",
@@ -271,26 +273,30 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
 
   it("a build with a new field gets its own value for it, and a renamed field keeps the run's value", async (t) => {
-    const found = await find(program(t, withOtherFields("120")));
+    const found = await find(program(t, withOtherFields("1")));
     assert.equal(found.treatedAs, "0.4.4");
     assert.equal(
-      describeNewFields(found.newFields ?? []),
-      "max_orphans gets the build's own value, finality_depth gets the value of security_param",
+      describeFiles("0.4.4", found.newFields),
+      "the files of 0.4.4 (with max_orphans: 7, uncle_window for uncle_reference_window_in_block)",
     );
     const eras = [{ epoch: 2, uncleWindow: 3 }];
-    const plan = { ...SAMPLE.plan, consensus: { ...SAMPLE.plan.consensus, k: 17 }, chain: { eras } };
+    const plan = { ...SAMPLE.plan, chain: { eras, settings: { uncleWindow: 5 } } };
     const chain = await found.define(plan, { ...SAMPLE.binding });
     const file = chain.filesOf("validator-0").find(({ path }) => path === "deployment.yaml");
     assert.equal(file?.content, chain.deployment);
     const values = (key: string) =>
       [...chain.deployment.matchAll(new RegExp(`"${key}": (.*)`, "g"))].map(([, one]) => one);
-    assert.deepEqual(["finality_depth", "max_orphans", "security_param"].map(values), [["17", "17"], ["7", "7"], []]);
+    assert.deepEqual(["uncle_window", "max_orphans", "uncle_reference_window_in_block"].map(values), [
+      ["5", "3"],
+      ["7", "7"],
+      [],
+    ]);
     assert.equal(await refusalOf(found.ask, START, chain.filesOf("validator-0")), null);
   });
 
   it("a build is refused if it's unclear which new field takes the run's value", async (t) => {
-    for (const content of [withOtherFields("2 hours"), withOtherFields("120", "  soft_depth: 3")]) {
-      await assert.rejects(find(program(t, content)), { code: "NR-NODE-VERSION", message: /finality_depth/ });
+    for (const content of [withOtherFields("500"), withOtherFields("1", "  soft_depth: 1")]) {
+      await assert.rejects(find(program(t, content)), { code: "NR-NODE-VERSION", message: /uncle_window/ });
     }
   });
 

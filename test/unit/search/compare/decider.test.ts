@@ -312,6 +312,14 @@ test("a bug that every trial shows doesn't hide a delay or an error that only on
   assert.deepEqual(listed(outcome, "new").map(String).sort(), [NAMES.delay, NAMES.rule, NAMES.error]);
 });
 
+test("an accepted delay doesn't hide another new delay of the same runs", async () => {
+  const { outcome } = await compared(
+    ({ scenario, side }) => (scenario === "2" && side !== "old" ? ["delay", "other delay"] : []),
+    { accept: [NAMES.delay] },
+  );
+  assert.equal(comparedVerdict(outcome).verdict, "failed");
+});
+
 test("a delay of both builds doesn't hide another delay that only the new build has in the same runs", async () => {
   const labelsIf = async (hasOther: (side: string) => boolean) => {
     const { outcome } = await compared(({ scenario, side }) =>
