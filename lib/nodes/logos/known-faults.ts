@@ -217,7 +217,8 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     expectation: "clean-stop",
     kind: "crash-at-stop",
     where: {
-      signal: "SIGABRT",
+      // The first process of a container ignores SIGABRT, so the C library ends it with an instruction that faults.
+      signal: { pattern: "^SIG(ABRT|SEGV)$" },
       afterPanic: { pattern: "^Cannot drop a runtime in a context where blocking is not allowed" },
     },
     confirmedIn: DECEMBER_2026,
