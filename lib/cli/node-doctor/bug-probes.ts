@@ -46,6 +46,8 @@ const CLIENTS = 8;
 const BUSY_STOPS = 12;
 /** Gossip offers a message to further peers for three of its heartbeats, which are a second apart. */
 const GOSSIP_MS = 4_000;
+/** One offer can miss the bug `late-transaction-pending`, such as when the follower has got the transaction after all. */
+const LATE_OFFERS = 3;
 
 /** Starts the nodes when a probe needs them, and again after a probe has ended one. */
 class Nodes {
@@ -76,6 +78,11 @@ class Nodes {
 
   async stopFollower(): Promise<void> {
     if (this.#started.delete(this.site.follower)) await this.site.follower.stop(STOP_MS);
+  }
+
+  async nextBlock(node: Node): Promise<void> {
+    const { height } = await this.until(node, () => true);
+    await this.until(node, (info) => info.height > height);
   }
 
   /** Waits until a node's chain has a transaction. */
@@ -250,25 +257,23 @@ const PROBES: Readonly<Record<ProbedBug, Probe>> = {
 
   async "late-transaction-pending"(nodes) {
     const { clock, program, signal } = nodes.site;
-    // The follower must get the block without ever having seen the transaction.
-    await nodes.stopFollower();
-    const leader = await nodes.online("leader");
-    const [wallet] = underRule(walletKeys(PLAN).slice(0, 1), program.dialect.notes.keyRule);
-    const { sealed, submit } = await signed({ leader, signal }, must(wallet, "a wallet").public);
-    if ((await submit()) !== null) return undefined;
-    await Promise.all([nodes.included(leader, sealed.id), clock.sleep(GOSSIP_MS, signal)]);
-    const follower = await nodes.online("follower");
-    await nodes.included(follower, sealed.id);
-    const offer = async () => {
-      const refusal = await follower.client.ledger?.submit(sealed, signal);
-      // Give the node one more block, with which it may clean its mempool.
-      const { height } = await follower.client.info({ signal });
-      await nodes.until(follower, (info) => info.height > height);
-      return refusal;
-    };
-    // A node that has only just started may refuse for another reason.
-    if (await offer()) await offer();
-    return (await follower.caller.call(PENDING, {}, { signal })).includes(sealed.id);
+    for (const wallet of underRule(walletKeys(PLAN).slice(0, LATE_OFFERS), program.dialect.notes.keyRule)) {
+      // The follower must get the block without ever having seen the transaction.
+      await nodes.stopFollower();
+      const leader = await nodes.online("leader");
+      const { sealed, submit } = await signed({ leader, signal }, wallet.public);
+      if ((await submit()) !== null) return undefined;
+      await Promise.all([nodes.included(leader, sealed.id), clock.sleep(GOSSIP_MS, signal)]);
+      const follower = await nodes.online("follower");
+      await nodes.included(follower, sealed.id);
+      // A mempool hears of a block only after the node's API shows it.
+      await nodes.nextBlock(follower);
+      await follower.client.ledger?.submit(sealed, signal);
+      // The node may clean its mempool with its next block.
+      await nodes.nextBlock(follower);
+      if ((await follower.caller.call(PENDING, {}, { signal })).includes(sealed.id)) return true;
+    }
+    return false;
   },
 
   async "final-block-served-twice"(nodes) {
