@@ -60,6 +60,25 @@ test("a later fault doesn't excuse a node that had already hung", () => {
   assert.equal(judge(hung.closed(90, 1)).outcome, "failed");
 });
 
+test("a node that hangs in a requested stop is left to clean-stop, unless it had hung before the request", () => {
+  const killed = (silentAt: number) =>
+    silent(opened(), silentAt)
+      .at(90_000, "node.stopped", {
+        node,
+        start: 1,
+        asked: "SIGINT",
+        ms: 31_000,
+        outcome: "killed",
+        code: null,
+        signal: "SIGKILL",
+      })
+      .at(90_000, "node.ended", { node, start: 1, expected: true, why: "as asked" });
+  assert.deepEqual(
+    [59_100, 20_000].map((at) => judge(killed(at).closed(90, 1)).outcome),
+    ["passed", "failed"],
+  );
+});
+
 test("a problem on the host makes an unresponsive node inconclusive, but doesn't excuse an exit", () => {
   const stalled = () => silent(opened(), 20_000).at(70_000, "machine.stalled", { ms: 50_000, asleep: false });
   const judgement = judge(answers(stalled(), 70_100).closed(90, 1));

@@ -118,11 +118,21 @@ export class Timeline {
       .map((one) => (one.cause !== "clock" && one.to === Infinity ? { ...one, to: due() } : one));
   }
 
-  /** Returns the unplanned silences, the longest first. Each counts from the time at which it was noticed. */
+  /**
+   * Returns the unplanned silences, the longest first. Each counts from the time at which it was noticed, until the
+   * node was asked to stop, because `clean-stop` judges how long a stop takes.
+   */
   silences({ openedAt, closedAt }: Window): readonly Silence[] {
+    const stops = this.#events.filter((event) => event.type === "node.stopped");
+    const untilAsked = (one: IntervalOf<"silent">) => {
+      const stop = stops.find(({ node, t }) => node === one.node && one.from <= t && t <= one.to);
+      return stop ? { ...one, to: stop.t - stop.ms } : one;
+    };
     return this.#nodes
       .map((node) => this.absencesOf(node))
-      .flatMap((own) => withCause(own, "silent").filter((one) => isUnplannedSilence(one, own) && one.to > openedAt))
+      .flatMap((own) => withCause(own, "silent").filter((one) => isUnplannedSilence(one, own)))
+      .map(untilAsked)
+      .filter(({ noticedAt, to }) => to > openedAt && to >= noticedAt)
       .map(({ node, noticedAt, to, why }) => ({
         node,
         from: Math.max(openedAt, noticedAt),
