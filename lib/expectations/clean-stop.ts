@@ -7,6 +7,7 @@ import { atTime, counted, duration, seconds } from "../model/evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { blendDelaySlots } from "../model/node/chain-definition.ts";
 import { panicsOf } from "../model/node/node-stop.ts";
+import { runsIn } from "../model/traits.ts";
 import type { Violation } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { CLEAN_STOP_RULES } from "./clean-stop.rules.ts";
@@ -56,8 +57,11 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
     const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
     const slowestMs = largest(stops.map(({ ms }) => ms));
+    const inContainer = runsIn(evidence.plan.backend, "containers") || runsIn(evidence.plan.backend, "pods");
     const violations = stops.flatMap((stop) =>
-      findViolations(stop, stop.seq > judgedAt, withinMs, () => mayWaitForProof(stop, stops, evidence)),
+      findViolations(stop, { atEnd: stop.seq > judgedAt, withinMs, inContainer }, () =>
+        mayWaitForProof(stop, stops, evidence),
+      ),
     );
     const all = counted(stops.length, violations.length === 0 ? "clean stop" : "stop");
     const when = atEnd === stops.length ? "all" : atEnd || "none";
@@ -95,7 +99,11 @@ function mayWaitForProof({ panic, wasServing }: Stop, all: readonly Stop[], { ev
   return !isPanicDue && costlyProof(events) !== undefined;
 }
 
-function findViolations(stop: Stop, atEnd: boolean, withinMs: number | null, mayBeProving: () => boolean): Violation[] {
+function findViolations(
+  stop: Stop,
+  { atEnd, withinMs, inContainer }: { atEnd: boolean; withinMs: number | null; inContainer: boolean },
+  mayBeProving: () => boolean,
+): Violation[] {
   const { node, t, ms, asked, outcome, code, signal } = stop;
   const request = `${asked} ${atEnd ? "at the end of the run" : atTime(t - ms)}`;
   const found = (kind: string, text: string, fields: Violation["fields"] = {}) => ({
@@ -118,7 +126,7 @@ function findViolations(stop: Stop, atEnd: boolean, withinMs: number | null, may
   if (outcome === "crashed" && !isExplained) {
     const text = `ended with ${signal ?? `exit code ${code}`} after ${request}`;
     const [first] = panicsOf(stop);
-    const after = first && { afterPanic: first.message };
+    const after = first && { afterPanic: first.message, inContainer };
     return [...panics, found("crash-at-stop", text, { code, signal, ...after })];
   }
   const late = { lateSinceMs: t - ms };

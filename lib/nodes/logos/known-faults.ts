@@ -216,11 +216,9 @@ export const LOGOS_KNOWN_FAULTS: readonly BuildFault[] = [
     title: "the panic that ends every stop sometimes corrupts the heap, so that the node aborts",
     expectation: "clean-stop",
     kind: "crash-at-stop",
-    where: {
-      // The first process of a container ignores SIGABRT, so the C library ends it with an instruction that faults.
-      signal: { pattern: "^SIG(ABRT|SEGV)$" },
-      afterPanic: { pattern: "^Cannot drop a runtime in a context where blocking is not allowed" },
-    },
+    where: { afterPanic: { pattern: "^Cannot drop a runtime in a context where blocking is not allowed" } },
+    // The first process of a container ignores SIGABRT, so the C library ends it with an instruction that faults.
+    anyOf: [{ signal: "SIGABRT" }, { signal: "SIGSEGV", inContainer: true }],
     confirmedIn: DECEMBER_2026,
   },
   {

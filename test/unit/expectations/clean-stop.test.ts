@@ -62,6 +62,17 @@ test("a known panic hides neither another panic of the same stop, nor a hang, a 
   assert.deepEqual(findNew({}, 50), ["slow-stop"]);
 });
 
+test("a SIGSEGV after the last panic counts as the known abort only in a container, where an abort looks like that", () => {
+  const panic = { message: "Cannot drop a runtime in a context where blocking is not allowed." };
+  const isKnown = (backend: string) => {
+    const recording = new Recording({ ...planOf({ validators: 2, executors: 0 }), backend }).boot().opened(1, 0);
+    recording.at(60_000, "node.stopped", { ...CLEAN, panic, outcome: "crashed", code: null, signal: "SIGSEGV" });
+    const { violations = [] } = cleanStop.judge(recording.closed(40, 30).evidence(), optionsOf(cleanStop));
+    return violations.every((one) => LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, one)));
+  };
+  assert.deepEqual(["local", "compose", "k8s"].map(isKnown), [false, true, true]);
+});
+
 test("two panics whose plain and timed reports interleave count once each", () => {
   const plain = (message: string) => `A panic occurred: ${message} at src/a.rs:1:2`;
   const timed = (message: string) =>

@@ -8,7 +8,6 @@ import { oddRequests } from "../../../lib/expectations/odd-requests.ts";
 import type { EventData } from "../../../lib/model/events/events.ts";
 import type { Evidence } from "../../../lib/model/expectation.ts";
 import type { BuildFault } from "../../../lib/model/node/known-fault.ts";
-import { recognises } from "../../../lib/model/node/known-fault.ts";
 import type { Judgement, Violation } from "../../../lib/model/verdict.ts";
 import { LOGOS_KNOWN_FAULTS } from "../../../lib/nodes/logos/known-faults.ts";
 import { planOf, Recording } from "../../support/recording.ts";
@@ -95,10 +94,8 @@ const TWINS: Readonly<Record<string, ReturnType<typeof violation | typeof stop |
   "panic-at-every-stop": stop({ panic: AT_EXIT }, { panic: { message: "the database is still open" } }),
   "abort-during-exit": stop(
     { outcome: "crashed", code: null, signal: "SIGABRT", panic: AT_EXIT },
-    { signal: "SIGBUS" },
+    { signal: "SIGSEGV" },
     { panic: undefined },
-    { signal: "SIGSEGV", panic: undefined },
-    { signal: "SIGSEGV", panic: { message: "the database is still open" } },
   ),
   "request-during-stop": stop(
     { panic: IN_API },
@@ -164,9 +161,3 @@ for (const fault of LOGOS_KNOWN_FAULTS) {
       assert.equal(judged(judge, version).outcome, "failed", JSON.stringify(change));
   });
 }
-
-test("an abort after the last panic is the known bug also in a container, where it shows as SIGSEGV", () => {
-  const fault = LOGOS_KNOWN_FAULTS.find(({ id }) => id === "abort-during-exit") ?? assert.fail();
-  const fields = { signal: "SIGSEGV", afterPanic: AT_EXIT.message };
-  assert.ok(recognises(fault, { kind: "crash-at-stop", text: "", fields }));
-});
