@@ -57,7 +57,7 @@ export const cleanStop: BuiltInExpectation<typeof schema> = {
     const judgedAt = events.find((event) => event.type === "stage.started" && event.stage === "judge")?.seq ?? Infinity;
     const atEnd = stops.filter(({ seq }) => seq > judgedAt).length;
     const slowestMs = largest(stops.map(({ ms }) => ms));
-    const inContainer = runsIn(evidence.plan.backend, "containers") || runsIn(evidence.plan.backend, "pods");
+    const inContainer = runsIn(evidence.plan.deployer, "containers") || runsIn(evidence.plan.deployer, "pods");
     const violations = stops.flatMap((stop) =>
       findViolations(stop, { atEnd: stop.seq > judgedAt, withinMs, inContainer }, () =>
         mayWaitForProof(stop, stops, evidence),

@@ -64,8 +64,8 @@ test("a known panic hides neither another panic of the same stop, nor a hang, a 
 
 test("a SIGSEGV after the last panic counts as the known abort only in a container, where an abort looks like that", () => {
   const panic = { message: "Cannot drop a runtime in a context where blocking is not allowed." };
-  const isKnown = (backend: string) => {
-    const recording = new Recording({ ...planOf({ validators: 2, executors: 0 }), backend }).boot().opened(1, 0);
+  const isKnown = (deployer: string) => {
+    const recording = new Recording({ ...planOf({ validators: 2, executors: 0 }), deployer }).boot().opened(1, 0);
     recording.at(60_000, "node.stopped", { ...CLEAN, panic, outcome: "crashed", code: null, signal: "SIGSEGV" });
     const { violations = [] } = cleanStop.judge(recording.closed(40, 30).evidence(), optionsOf(cleanStop));
     return violations.every((one) => LOGOS_KNOWN_FAULTS.some((fault) => recognises(fault, one)));
