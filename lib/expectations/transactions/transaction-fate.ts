@@ -1,7 +1,7 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import { binomialAtLeast } from "../../core/statistics/binomial.ts";
 import { MAX_BLOCK_TXS } from "../../model/chain/encoding.ts";
-import type { EventOf } from "../../model/events/events.ts";
+import type { EventOf, RunEvent } from "../../model/events/events.ts";
 import { type ChainEvidence, foldChain, type SeenEvent } from "../../model/evidence/folds/chain.ts";
 import { foldStakeAlive } from "../../model/evidence/folds/reach.ts";
 import type { TxLife } from "../../model/evidence/folds/transactions.ts";
@@ -91,6 +91,7 @@ export function droppersOf(
   );
   const { isUndisturbed } = foldStakeAlive(evidence, window);
   const isOnOtherBranch = otherBranchFinder(chain);
+  const rises = findPriceRises(evidence.events, chain);
   const due = new Map<string, number>();
   const dropped = new Map<string, (Span & { readonly text: string })[]>();
   for (const life of accepted) {
@@ -103,6 +104,8 @@ export function droppersOf(
       if (duplicate || !block || block.t >= until || (life.block && life.block.slot < block.slot)) continue;
       const signedAt = Math.min(from, chain.blocks.get(block.parent)?.slot ?? from);
       if (isEraBetween(evidence.plan, signedAt, block.slot)) continue;
+      // A higher price can make the fee of an earlier transaction too low.
+      if (rises.some((rise) => t <= rise.t && rise.slot <= block.slot)) continue;
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
       if (!lost || block.txs.includes(life.tx ?? "") || !isUndisturbed(node, t, until)) continue;
@@ -129,6 +132,21 @@ export function droppersOf(
     const summary = `${node} dropped ${findings.length} of ${all} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
     const doubt = `${summary}; about ${casesToProve(share, limit, falseAlarm)} such transactions would tell that from chance`;
     return { node, isProven, doubt: !isProven && share > limit ? doubt : undefined, summary, findings, spans };
+  });
+}
+
+/** Returns the blocks that have a higher gas price than the block before them whose prices are known. */
+function findPriceRises(events: readonly RunEvent[], { blocks }: ChainEvidence) {
+  const prices = new Map(events.flatMap((one) => (one.type === "block.priced" ? [[one.block, one] as const] : [])));
+  const priced = [...blocks]
+    .flatMap(([id, { slot, t }]) => {
+      const own = prices.get(id);
+      return own ? { ...own, slot, t } : [];
+    })
+    .sort((a, b) => a.slot - b.slot);
+  return priced.filter(({ storage, execution }, i) => {
+    const before = priced[i - 1];
+    return before !== undefined && (storage > before.storage || execution > before.execution);
   });
 }
 

@@ -159,3 +159,15 @@ test("the transaction-inclusion check lets a node accept a double spend while th
   assert.equal(judge(doubleSpend(2, 3)).outcome, "passed");
   assert.equal(judge(doubleSpend(5)).outcome, "passed");
 });
+
+test("a leader may drop the transactions that were paid before a price rose, but not those paid after", () => {
+  const outcomeWithRiseAt = (rise: number) => {
+    const recording = run({ taken: 25, again: 8 });
+    for (let height = 1; height <= 9; height++) {
+      const prices = { execution: 1, storage: height < rise ? 1 : 2 };
+      recording.at(60_000, "block.priced", { node: "validator-0", block: `b${height}`, ...prices });
+    }
+    return judge(recording).outcome;
+  };
+  assert.deepEqual([5, 3, 9].map(outcomeWithRiseAt), ["passed", "failed", "failed"]);
+});
