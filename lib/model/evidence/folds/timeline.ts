@@ -126,19 +126,19 @@ export class Timeline {
     const stops = this.#events.filter((event) => event.type === "node.stopped");
     const untilAsked = (one: IntervalOf<"silent">) => {
       const stop = stops.find(({ node, t }) => node === one.node && one.from <= t && t <= one.to);
-      return stop ? { ...one, to: stop.t - stop.ms } : one;
+      return { ...one, to: stop ? stop.t - stop.ms : one.to, isOpen: one.to > closedAt };
     };
     return this.#nodes
       .map((node) => this.absencesOf(node))
       .flatMap((own) => withCause(own, "silent").filter((one) => isUnplannedSilence(one, own)))
       .map(untilAsked)
       .filter(({ noticedAt, to }) => to > openedAt && to >= noticedAt)
-      .map(({ node, noticedAt, to, why }) => ({
+      .map(({ node, noticedAt, to, why, isOpen }) => ({
         node,
         from: Math.max(openedAt, noticedAt),
         to: Math.min(closedAt, to),
         why,
-        isOpen: to > closedAt,
+        isOpen,
       }))
       .sort((a, b) => b.to - b.from - (a.to - a.from));
   }
