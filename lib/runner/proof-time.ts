@@ -8,7 +8,6 @@ import type { NotePublicKey } from "../model/chain/types.ts";
 import type { RunEvent } from "../model/events/events.ts";
 import { BLOCK_PROOFS, COSTLY_PROOF_MS, MOST_PROVING } from "../model/evidence/folds/proving.ts";
 import { counted, duration } from "../model/evidence/text.ts";
-import { providersOf } from "../model/node/chain-definition.ts";
 import type { NodeClient } from "../model/node/node-client.ts";
 import type { Fitted, PlannedComponent } from "../model/plan.ts";
 import { isWorkloadThat } from "../model/traits.ts";
@@ -30,8 +29,9 @@ const proves = (component: PlannedComponent) =>
 export async function fitToProofs(run: Run, network: Network): Promise<void> {
   const { deployer, forecast, plan, recorder, registry, sources } = run;
   const loads = knownWorkloads(plan, registry).filter(({ component }) => proves(component));
-  // Skip this for an existing network, whose nodes have other keys and run on other machines.
-  if (deployer.attaches || (loads.length === 0 && providersOf(plan).length === 0)) return;
+  // Skip this for an existing network, whose nodes have other keys and run on other machines. A run without load needs
+  // the time too, because a leader's proof delays its block and its exit.
+  if (deployer.attaches) return;
   const ms = await timeProof(run, network);
   if (ms === null) return;
   const cores = deployer.hasPods ? undefined : availableParallelism();
@@ -124,7 +124,7 @@ async function timeProof(run: Run, { cluster }: Network) {
     } catch (thrown) {
       signal.throwIfAborted();
       if (!(thrown instanceof CodedError)) throw thrown;
-      const text = `the time of a proof is unknown, so the load isn't fitted to it: ${errorText(thrown)}`;
+      const text = `the time of a proof is unknown, so the run can't allow for slow proofs: ${errorText(thrown)}`;
       if (least === null && plan.nodeFiles === undefined) recorder.emit("warning", { text });
       return least;
     }

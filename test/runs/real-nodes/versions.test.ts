@@ -59,6 +59,8 @@ describe("versions of real nodes", { concurrency: 3 }, () => {
       judged?.summary ?? "",
       /^validator-1 lost its state when it started from the snapshot early .* height 0,/,
     );
+    const isTimed = readEvents(latestRun(cwd)).some(({ type }) => type === "proof.timed");
+    assert.ok(isTimed, "a run without traffic times a proof too, because a leader's proof can hold up its exit");
   });
 
   it("an unknown node version that behaves like a known one runs, and is reported as untried", (t) =>
