@@ -121,8 +121,11 @@ export interface NodeChain {
   operations?(plan: Plan): ChainOperations;
   /** Returns the test peer's rules for these nodes. Absent if the test peer doesn't speak their protocol. */
   peer?(plan: Plan): PeerRules;
-  /** Returns the routes of the nodes' API, for the workload `odd-requests`. Absent if they aren't described. */
-  routes?(): readonly RouteSample[];
+  /**
+   * Returns the routes of the nodes' API, for odd requests and comparisons. Absent if they aren't described.
+   * @param plan needed to tell in which fields the answers of healthy nodes differ
+   */
+  routes?(plan?: Plan): readonly RouteSample[];
   /**
    * Returns the client with which steps call a node's built-in wallet and services. Absent if the nodes have neither.
    */

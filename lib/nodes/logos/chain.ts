@@ -6,7 +6,7 @@ import type { Plan } from "../../model/plan.ts";
 import { occupancy } from "../real/lottery.ts";
 import { evictedIn, proposalIn } from "../real/proposals.ts";
 import { createLogosServices } from "./api/client.ts";
-import { LOGOS_SAMPLES } from "./api/samples.ts";
+import { LOGOS_SAMPLES, samplesWithPrivateNotes } from "./api/samples.ts";
 import type { NodeDialect } from "./dialect.ts";
 import { type KeyRule, nodeKeys, underRule } from "./keys.ts";
 import type { NoteScheme } from "./note-scheme.ts";
@@ -52,6 +52,7 @@ export function chainOfBuild(dialectOf: (plan: Plan) => NodeDialect | undefined)
       return dialect ? peerFor(dialect) : logosPeer;
     },
     operations: (plan) => logosOperations(plan, notesOf(plan)),
+    routes: (plan) => (plan && notesOf(plan).keep ? samplesWithPrivateNotes() : LOGOS_SAMPLES),
   };
 }
 

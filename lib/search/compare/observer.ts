@@ -39,7 +39,7 @@ export class ComparisonObserver {
 
   async observe(ctx: RunContext): Promise<void> {
     this.#first = await takeSample(ctx);
-    this.#routes = ctx.nodeKind.chain?.routes?.() ?? [];
+    this.#routes = ctx.nodeKind.chain?.routes?.(ctx.plan) ?? [];
     // Send the same requests in single-build runs too, because the requests can make a node log errors.
     await Promise.all([this.#sampler.run(ctx), visitStreams(ctx)]);
   }

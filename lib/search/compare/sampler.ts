@@ -200,7 +200,8 @@ export class Sampler {
     return this.#pairing.compare(answers, (old, other) => mismatchesOf(route, old, other), request);
   }
 
-  #followStreams({ signal, nodeKind }: RunContext, node: RunningNode): void {
+  #followStreams(ctx: RunContext, node: RunningNode): void {
+    const { signal } = ctx;
     const follow = async (route: RouteSample) => {
       const stream = new FollowedStream();
       this.#streams.set(streamKey(node, route), stream);
@@ -213,7 +214,7 @@ export class Sampler {
         this.#streams.delete(streamKey(node, route));
       }
     };
-    for (const route of streamsOf({ nodeKind })) if (!this.#streams.has(streamKey(node, route))) void follow(route);
+    for (const route of streamsOf(ctx)) if (!this.#streams.has(streamKey(node, route))) void follow(route);
   }
 
   #lastLineOf(node: RunningNode, route: RouteSample): Answer {
@@ -326,9 +327,9 @@ async function peersAmong({ signal }: RunContext, nodes: readonly RunningNode[])
   return second && { nodes: largest.map(({ node }) => node), tip: second.tip, lib: second.lib };
 }
 
-const routesOf = ({ nodeKind }: Pick<RunContext, "nodeKind">) => nodeKind.chain?.routes?.() ?? [];
+const routesOf = ({ nodeKind, plan }: RunContext) => nodeKind.chain?.routes?.(plan) ?? [];
 
-const streamsOf = (ctx: Pick<RunContext, "nodeKind">) => routesOf(ctx).filter(({ lines }) => lines === "endless");
+const streamsOf = (ctx: RunContext) => routesOf(ctx).filter(({ lines }) => lines === "endless");
 
 /** Returns the key of a wallet that takes part in transfers. */
 function payerOf({ nodeKind, plan, wallets }: RunContext, otherwise: string = ZERO_ID): string {

@@ -36,6 +36,7 @@ const atTip = ({ tip }: RequestMaterial) => ({ tip });
 const forkIn = ({ forkDigest }: RequestMaterial) => (forkDigest ? { fork_digest: forkDigest } : {});
 export const NO_PROOF = { pi_a: "00".repeat(32), pi_b: "00".repeat(64), pi_c: "00".repeat(32) };
 const MAX_FEE = 1_000_000;
+const BALANCE = "/wallet/{pk}/balance";
 
 function numberAt(fields: Value | undefined, name: string): bigint | undefined {
   const value: unknown = Reflect.get(Object(fields), name);
@@ -215,7 +216,7 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   probed(
     // The young private notes come in a random order, and without those that the node's wallet has reserved.
     own(
-      get("/wallet/{pk}/balance", ({ key, tip }) => ({ pk: key, tip })),
+      get(BALANCE, ({ key, tip }) => ({ pk: key, tip })),
       "pending_notes",
     ),
     (material) => ({
@@ -272,3 +273,10 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
   post("/sdp/withdrawal", ({ unknown }) => unknown),
   malformed({ ...post("/admin/tracing/filter", () => ({})), method: "PUT" }),
 ];
+
+/**
+ * A wallet never learns of a private note that was made while its node was down, so healthy nodes can tell different
+ * balances. The check `ledger` compares each balance with the notes that the node was told of.
+ */
+export const samplesWithPrivateNotes = () =>
+  LOGOS_SAMPLES.map((route) => (route.path === BALANCE ? own(route, "balance", "notes", "pending_notes") : route));

@@ -2,6 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { RouteSample } from "../../../../lib/model/odd-requests.ts";
 import { LOGOS_SAMPLES } from "../../../../lib/nodes/logos/api/samples.ts";
+import { chainOfBuild } from "../../../../lib/nodes/logos/chain.ts";
+import type { NodeDialect } from "../../../../lib/nodes/logos/dialect.ts";
+import { V0_4 } from "../../../../lib/nodes/logos/generations/v0.4/dialects.ts";
+import { MASTER } from "../../../../lib/nodes/logos/generations/v0.5/dialects.ts";
 import { scenario } from "../../../../lib/scenario/builder/scenario.ts";
 import type { Answer } from "../../../../lib/search/compare/answers.ts";
 import { joinFacts, shapeOf } from "../../../../lib/search/compare/answers.ts";
@@ -44,6 +48,18 @@ test("two nodes may list their young private notes in any order, but must agree 
   const wallet = (balance: number, ...pending_notes: string[]) => answer({ balance, pending_notes });
   assert.deepEqual(mismatches(wallet(5, "aa", "bb"), wallet(5, "bb", "aa"), route), []);
   assert.equal(mismatches(wallet(5), wallet(6), route).length, 1);
+});
+
+test("with private notes, a node that was down may lack notes, but must answer about the same key", () => {
+  const routeOf = (dialect: NodeDialect) =>
+    chainOfBuild(() => dialect)
+      .routes?.(planOf({}))
+      .find(({ path }) => path === "/wallet/{pk}/balance");
+  const whole = answer({ address: "aa", balance: 11, notes: { 1: 5, 2: 6 } });
+  const partial = (address: string) => answer({ address, balance: 5, notes: { 1: 5 } });
+  assert.deepEqual(mismatches(whole, partial("aa"), routeOf(MASTER)), []);
+  assert.equal(mismatches(whole, partial("bb"), routeOf(MASTER)).length, 1);
+  assert.equal(mismatches(whole, partial("aa"), routeOf(V0_4)).length, 2);
 });
 
 test("two nodes may have different totals to claim, but must agree on the reward for one voucher", () => {
