@@ -14,7 +14,7 @@ import { FEW, FULL_LENGTH, REPEATS_FILE } from "../test/support/repeats.ts";
 import { bundleStandIns } from "./lib/bundle-stand-ins.ts";
 import { type Group, type Lane, type Phase, phasesOf, quickPhase } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
-import { isMostlyIdle, workWhileIdle } from "./lib/spare-workers.ts";
+import { hasRoom, workWhileIdle } from "./lib/spare-workers.ts";
 import { type Component, FOLDERS, runsPlainly, type TestFile, testFile } from "./lib/test-folders.ts";
 
 /**
@@ -166,7 +166,7 @@ async function runLane({ groups, atOnce, spare = 0 }: Lane): Promise<void> {
   const [queue, over] = [groups.values(), new AbortController()];
   await Promise.all([
     runGroups(queue, atOnce).finally(() => over.abort()),
-    workWhileIdle(queue, { most: spare, over: over.signal, isIdle: isMostlyIdle }, (group) => testGroup(group, false)),
+    workWhileIdle(queue, { most: spare, over: over.signal, isIdle: hasRoom }, (group) => testGroup(group, false)),
   ]);
   const span = `${seconds(from - started)} to ${seconds(performance.now() - started)}`;
   const busy = `CPU ${load()?.busyPercent ?? "?"} % busy`;

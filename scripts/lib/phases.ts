@@ -8,7 +8,7 @@ export type Group = readonly TestFile[];
 export interface Lane {
   readonly groups: readonly Group[];
   readonly atOnce: number;
-  /** The number of extra test groups that may run while the machine is mostly idle. */
+  /** The number of extra test groups that may run while the machine has CPU time left. */
   readonly spare?: number;
 }
 
@@ -77,7 +77,7 @@ export function phasesOf(all: readonly TestFile[], processors: number, runsAll: 
     fillers: together(inFolders(files, "simulated", "long"), longGroups),
     // Run the short test files last, so that they fill the gaps.
     waiting: [
-      { ...each(inFolders(own, "runs", "process"), 2 * processors + 1), spare: processors },
+      { ...each(inFolders(own, "runs", "process"), processors), spare: 2 * processors + 1 },
       each(inFolders(needing, "runs")),
     ],
     busy: [

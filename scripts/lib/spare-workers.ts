@@ -4,15 +4,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 /** The time over which the load is measured. It is long enough to include the start of the previous test. */
 const LOOK_MS = 3_000;
+/** Above this share of CPU time, another test only slows down those that must keep up with real time. */
+const MOST_BUSY = 0.8;
 
 /** The CPU time of all processors so far, in ms. Work of low priority doesn't count, because it gives way. */
 const busyMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.sys + times.irq, 0);
 
-/** Watches the machine for a moment, and returns true if more than half of its processors were free. */
-export async function isMostlyIdle(over: AbortSignal): Promise<boolean> {
+/** Watches the machine for a moment, and returns true if it has room for another test. */
+export async function hasRoom(over: AbortSignal): Promise<boolean> {
   const before = busyMs();
   await sleep(LOOK_MS, undefined, { signal: over }).catch(() => undefined); // The caller checks the signal.
-  return busyMs() - before < (LOOK_MS * availableParallelism()) / 2;
+  return busyMs() - before < MOST_BUSY * LOOK_MS * availableParallelism();
 }
 
 interface Spare {
