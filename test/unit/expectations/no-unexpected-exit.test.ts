@@ -74,8 +74,8 @@ test("a node that hangs in a requested stop is left to clean-stop, unless it had
       })
       .at(90_000, "node.ended", { node, start: 1, expected: true, why: "as asked" });
   assert.deepEqual(
-    [59_100, 20_000].map((at) => judge(killed(at).closed(90, 1)).outcome),
-    ["passed", "failed"],
+    [59_100, 45_000, 20_000].map((at) => judge(killed(at).closed(90, 1)).outcome),
+    ["passed", "failed", "failed"],
   );
 });
 

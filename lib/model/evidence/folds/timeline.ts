@@ -119,26 +119,23 @@ export class Timeline {
   }
 
   /**
-   * Returns the unplanned silences, the longest first. Each counts from the time at which it was noticed, until the
-   * node was asked to stop, because `clean-stop` judges how long a stop takes.
+   * Returns the unplanned silences, the longest first. Each counts from the time at which it was noticed. One that was
+   * noticed during a requested stop is left to `clean-stop`.
    */
   silences({ openedAt, closedAt }: Window): readonly Silence[] {
     const stops = this.#events.filter((event) => event.type === "node.stopped");
-    const untilAsked = (one: IntervalOf<"silent">) => {
-      const stop = stops.find(({ node, t }) => node === one.node && one.from <= t && t <= one.to);
-      return { ...one, to: stop ? stop.t - stop.ms : one.to, isOpen: one.to > closedAt };
-    };
+    const isOfStop = (one: IntervalOf<"silent">) =>
+      stops.some(({ node, t, ms }) => node === one.node && t - ms <= one.noticedAt && one.noticedAt <= t);
     return this.#nodes
       .map((node) => this.absencesOf(node))
       .flatMap((own) => withCause(own, "silent").filter((one) => isUnplannedSilence(one, own)))
-      .map(untilAsked)
-      .filter(({ noticedAt, to }) => to > openedAt && to >= noticedAt)
-      .map(({ node, noticedAt, to, why, isOpen }) => ({
+      .filter((one) => one.to > openedAt && !isOfStop(one))
+      .map(({ node, noticedAt, to, why }) => ({
         node,
         from: Math.max(openedAt, noticedAt),
         to: Math.min(closedAt, to),
         why,
-        isOpen,
+        isOpen: to > closedAt,
       }))
       .sort((a, b) => b.to - b.from - (a.to - a.from));
   }
