@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { builtFile } from "../../lib/host/runtime/self.ts";
 import { LOGOS_NODE } from "../support/logos-node.ts";
+import { writeStandIn } from "../support/planted-builds.ts";
 import { nomosRun, scratch } from "../support/program.ts";
 
 const IMPORT = 'import { scenario, task } from "nomos-run";';
@@ -82,4 +83,16 @@ test("a search says once that it no longer updates an index of findings that the
   writeFileSync(join(cwd, "a.failures/index.md"), "tidied");
   const { said } = await explore();
   assert.deepEqual([said.match(/index\.md .*?out of date/g)?.length, index()], [1, "tidied"], said);
+});
+
+test("a search doesn't take a saved finding for fixed if its run ends before its era", async (t) => {
+  const early = planWith(
+    ".chainWith({ eras: [{ epoch: 9 }] }).steps(({ nodes, expect }) => expect(nodes).toAdvance(1))",
+    "",
+  ).replace('.withRunDuration("2s")', "");
+  const { cwd, explore } = withFinding(t, "--node-kind logos", early, planWith("", ""));
+  const node = writeStandIn(join(cwd, "node"), { STAND_IN_VERSION: "0.4.4" });
+  const { code, said } = await explore("--node-bin", node, "--clock", "real");
+  assert.equal(code, 2, said);
+  assert.match(said, /saw no block of the era/);
 });

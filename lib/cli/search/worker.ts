@@ -20,7 +20,7 @@ import { hasCode } from "../../runner/coded.ts";
 import { fittedLoads } from "../../runner/proof-time.ts";
 import type { JudgedExpectation } from "../../runner/record/judged.ts";
 import { verdictOf } from "../../runner/stages/judge.ts";
-import { isUnmet, unsupportedOperations } from "../../runner/stages/request.ts";
+import { findUntested, isUnmet } from "../../runner/stages/request.ts";
 import { startRun } from "../../runner/start.ts";
 import { sourcesOf } from "../../scenario/loader/kept-sources.ts";
 import { markedEnd, testFields } from "../../scenario/suite/outcome.ts";
@@ -250,9 +250,10 @@ async function runJob(
   const asTrial = without((one) => leavesTrialDecided(one, customs));
   const unstarted = judgesStart ? startFailure(report, events) : null;
   // A search varies and shrinks scenarios, so it asks for evidence of their checks from its trials as a whole.
-  // `bisect` needs them all, unless it asks about one check. No other trial makes up for an operation of a user's file.
-  const lacksOperation = job.type === "file" && unsupportedOperations(events).length > 0;
-  const needsAll = lacksOperation || (bisect && bisect.expectation === undefined);
+  // `bisect` needs them all, unless it asks about one check. No other trial makes up for a program, an era or an
+  // operation that a file names.
+  const isCutShort = job.type === "file" && findUntested(plan, events).length > 0;
+  const needsAll = isCutShort || (bisect && bisect.expectation === undefined);
   const whole = (isTrial ? asTrial : !needsAll && without(isUnmet)) || {
     ...report,
     verdict: unstarted ? "failed" : report.verdict,

@@ -40,7 +40,7 @@ function unreachedEra(plan: Plan, events: readonly RunEvent[]): Unmet[] {
   return [{ why, remedy: "let the run last longer, or shorten the epochs" }];
 }
 
-export function unsupportedOperations(events: readonly RunEvent[]): Unmet[] {
+function unsupportedOperations(events: readonly RunEvent[]): Unmet[] {
   const asked = events.flatMap((event) => (event.type === "operation.unsupported" && event.asked) || []);
   const remedy = "remove that from the kinds and flaws, or skip the test with .needs()";
   return asked.length > 0 ? [{ why: `this build can't carry ${names(asked)}`, remedy }] : [];
