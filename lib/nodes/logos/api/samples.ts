@@ -276,7 +276,9 @@ export const LOGOS_SAMPLES: readonly RouteSample[] = [
 
 /**
  * A wallet never learns of a private note that was made while its node was down, so healthy nodes can tell different
- * balances. The check `ledger` compares each balance with the notes that the node was told of.
+ * balances, or answer 404 for lack of notes. The check `ledger` compares each balance with what its node was told.
  */
-export const samplesWithPrivateNotes = () =>
-  LOGOS_SAMPLES.map((route) => (route.path === BALANCE ? own(route, "balance", "notes", "pending_notes") : route));
+export const samplesWithPrivateNotes = (): readonly RouteSample[] =>
+  LOGOS_SAMPLES.map((route) =>
+    route.path === BALANCE ? { ...own(route, "balance", "notes", "pending_notes"), isOwnDecision: true } : route,
+  );

@@ -58,6 +58,7 @@ test("with private notes, a node that was down may lack notes, but must answer a
   const whole = answer({ address: "aa", balance: 11, notes: { 1: 5, 2: 6 } });
   const partial = (address: string) => answer({ address, balance: 5, notes: { 1: 5 } });
   assert.deepEqual(mismatches(whole, partial("aa"), routeOf(MASTER)), []);
+  assert.deepEqual(mismatches(whole, answer("not found", 404), routeOf(MASTER)), []);
   assert.equal(mismatches(whole, partial("bb"), routeOf(MASTER)).length, 1);
   assert.equal(mismatches(whole, partial("aa"), routeOf(V0_4)).length, 2);
 });

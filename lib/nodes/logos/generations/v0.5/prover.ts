@@ -325,7 +325,7 @@ export class Prover {
         const answer = await caller.tryCall(IMPORT, { note: opening, note_set: "ledger" }).catch(() => null);
         if (answer) this.#late.delete(node);
         // A node that follows the chain must take the note, so the check of the ledger expects it even after a refusal.
-        const mustKnow = answer && ("value" in answer || (answer.refused.status >= 500 && (await isFollowing(caller))));
+        const mustKnow = answer && ("value" in answer || (await isFollowing(caller)));
         if (mustKnow && !over.signal.aborted) knownTo.add(node);
       }
       waiting.delete(node);
