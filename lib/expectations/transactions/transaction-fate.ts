@@ -105,7 +105,7 @@ export function droppersOf(
       const signedAt = Math.min(from, chain.blocks.get(block.parent)?.slot ?? from);
       if (isEraBetween(evidence.plan, signedAt, block.slot)) continue;
       // A higher price can make the fee of an earlier transaction too low.
-      if (rises.some((rise) => t <= rise.t && rise.slot <= block.slot)) continue;
+      if (rises.some((rise) => (life.startedAt ?? t) <= rise.t && rise.slot <= block.slot)) continue;
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
       if (!lost || block.txs.includes(life.tx ?? "") || !isUndisturbed(node, t, until)) continue;
