@@ -4,6 +4,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  # The nightly run adds the tests marked THOROUGH, and runs each series at its full length.
+  schedule:
+    - cron: "17 2 * * *"
 
 permissions:
   contents: read
@@ -18,7 +21,7 @@ jobs:
   test:
     name: test
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 60 }}
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:
@@ -28,7 +31,9 @@ jobs:
           node-version: 24
           package-manager-cache: false
       - name: Run the checks and tests
-        run: scripts/test --all
+        run: scripts/test "$EXTENT"
+        env:
+          EXTENT: ${{ github.event_name == 'schedule' && '--thorough' || '--all' }}
       - name: Build the website
         run: |
           npm ci --ignore-scripts --no-audit --no-fund --prefix site

@@ -21,5 +21,5 @@ export const MAIN_PATH = { tags: [MAIN_PATH_TAG] };
 /** Marks a test that takes more than a second or two. It needs `scripts/test --all`. */
 export const SLOW = leftOut("slow");
 
-/** Marks a slow test of an unusual setup. It needs `scripts/test --thorough`, or `--only`. */
+/** Marks a slow test of an unusual setup, or a costly variant of another test. It needs `scripts/test --thorough`, or `--only`. */
 export const THOROUGH = leftOut("thorough");

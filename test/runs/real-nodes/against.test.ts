@@ -3,6 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import type { Outcome } from "../../../lib/search/compare/outcome.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
@@ -68,16 +69,20 @@ describe("explore --against", { concurrency: 2 }, () => {
     assert.equal(readFileSync(env.GITHUB_STEP_SUMMARY, "utf8"), page);
   });
 
-  it("the summary of a comparison passes even if a shard kept the failed run of a bug that both builds have", async (t) => {
-    const { cwd, explore } = project(t);
-    // Disable the agreement check, which would make the run wait for k more blocks.
-    const calls = '.withRunDuration("3s").without("agreement").expectLog({ must: /no node logs this/ })';
-    writeFileSync(join(cwd, "one.scenario.ts"), scenarioWith(calls));
-    const shard = await explore(["--against", "./mine", "--shard", "1/1", "--jobs", "1"]);
-    const joined = await nomosRun(t, ["summary"], { cwd });
-    assert.deepEqual([shard.code, joined.code], [0, 0], shard.stdout + shard.stderr + joined.stdout);
-    assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
-  });
+  it(
+    "the summary of a comparison passes even if a shard kept the failed run of a bug that both builds have",
+    THOROUGH,
+    async (t) => {
+      const { cwd, explore } = project(t);
+      // Disable the agreement check, which would make the run wait for k more blocks.
+      const calls = '.withRunDuration("3s").without("agreement").expectLog({ must: /no node logs this/ })';
+      writeFileSync(join(cwd, "one.scenario.ts"), scenarioWith(calls));
+      const shard = await explore(["--against", "./mine", "--shard", "1/1", "--jobs", "1"]);
+      const joined = await nomosRun(t, ["summary"], { cwd });
+      assert.deepEqual([shard.code, joined.code], [0, 0], shard.stdout + shard.stderr + joined.stdout);
+      assert.match(joined.stdout, /PASSED +nothing new, and both builds are the same file; 1 in both/);
+    },
+  );
 
   it("explore --against writes a report and a scenario for a failed upgrade, although no trial has saved a finding for it", async (t) => {
     const { cwd, explore } = project(t, { STAND_IN_STATE_FORMAT: "1" });

@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
+import { THOROUGH } from "../../support/marks.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { EXECUTABLE, latestRun, nomosRun, readEvents, scratch } from "../../support/program.ts";
 import { writeBuggy } from "../../support/search.ts";
@@ -29,25 +30,29 @@ describe("the commands on a finding's page get a wrong transaction into the chai
   skip,
   concurrency: 2,
 }, () => {
-  it("the curl commands reproduce a failure that depends on an earlier probe and a large message", async (t) => {
-    const cwd = scratch(t);
-    const source = `import { scenario } from "nomos-run";
+  it(
+    "the curl commands reproduce a failure that depends on an earlier probe and a large message",
+    THOROUGH,
+    async (t) => {
+      const cwd = scratch(t);
+      const source = `import { scenario } from "nomos-run";
 export default scenario("proofs")
   .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(3))
   .operationsWith((o) => o.send("large-message", { bytes: 300_000, wallet: 6 }).send("wrong", { flaw: "wrong-owner", wallet: 6 }))
   .withRunDuration("12s")
   .build();`;
-    writeFileSync(join(cwd, "proofs.scenario.ts"), source);
-    const node = writeStandIn(join(cwd, "node"), { STAND_IN_CHANGE: "accepts-any-proof" });
-    const run = await nomosRun(t, ["proofs.scenario.ts", "--node-bin", node], { cwd });
-    assert.equal(run.code, 1, run.stdout + run.stderr);
-    const sent = readEvents(latestRun(cwd)).filter(({ type }) => type === "operation.sent");
-    assert.ok(JSON.stringify(sent).length < 30_000, "the events hold the large message in a short form");
-    assert.match(
-      await repeatByHand(t, cwd),
-      /: .the wallet.*s probe.*\nincluded 0 .*--data-binary @found\/small\.body-\w+\.json\nincluded 0 .*: .wrong transaction/s,
-    );
-  });
+      writeFileSync(join(cwd, "proofs.scenario.ts"), source);
+      const node = writeStandIn(join(cwd, "node"), { STAND_IN_CHANGE: "accepts-any-proof" });
+      const run = await nomosRun(t, ["proofs.scenario.ts", "--node-bin", node], { cwd });
+      assert.equal(run.code, 1, run.stdout + run.stderr);
+      const sent = readEvents(latestRun(cwd)).filter(({ type }) => type === "operation.sent");
+      assert.ok(JSON.stringify(sent).length < 30_000, "the events hold the large message in a short form");
+      assert.match(
+        await repeatByHand(t, cwd),
+        /: .the wallet.*s probe.*\nincluded 0 .*--data-binary @found\/small\.body-\w+\.json\nincluded 0 .*: .wrong transaction/s,
+      );
+    },
+  );
 
   it("the curl commands reproduce a failure that a simulation has found", async (t) => {
     const cwd = scratch(t);

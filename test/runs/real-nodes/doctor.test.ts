@@ -6,7 +6,7 @@ import { PLAN } from "../../../lib/nodes/logos/assumptions/bench.ts";
 import { walletKeys } from "../../../lib/nodes/logos/transactions/wallets.ts";
 import { doctor, replay } from "../../support/doctor.ts";
 import { REAL_NODE } from "../../support/logos-node.ts";
-import { MAIN_PATH } from "../../support/marks.ts";
+import { MAIN_PATH, THOROUGH } from "../../support/marks.ts";
 import { scratch } from "../../support/program.ts";
 import { STEADY_CLOCK } from "./steady-clock.ts";
 
@@ -38,7 +38,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     assert.deepEqual(replay(saved), [{ route, how }]);
   });
 
-  it("doctor reports a changed transaction hash as the only difference", async (t) => {
+  it("doctor reports a changed transaction hash as the only difference", THOROUGH, async (t) => {
     const { differing } = await doctor(t, { STAND_IN_CHANGE: "transaction-id" });
     assert.deepEqual(
       differing.map(({ name }) => name),
@@ -46,13 +46,17 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     );
   });
 
-  it("if the test peer doesn't know a build's block header format, doctor reports that as the only difference", async (t) => {
-    const { differing } = await doctor(t, { STAND_IN_VERSION: "0.3.6", STAND_IN_CHANGE: "header-order" });
-    assert.deepEqual(
-      differing.map(({ name, how }) => `${name}: ${how}`),
-      ["the test peer's protocols: its blocks have a format that the test peer doesn't know"],
-    );
-  });
+  it(
+    "if the test peer doesn't know a build's block header format, doctor reports that as the only difference",
+    THOROUGH,
+    async (t) => {
+      const { differing } = await doctor(t, { STAND_IN_VERSION: "0.3.6", STAND_IN_CHANGE: "header-order" });
+      assert.deepEqual(
+        differing.map(({ name, how }) => `${name}: ${how}`),
+        ["the test peer's protocols: its blocks have a format that the test peer doesn't know"],
+      );
+    },
+  );
 
   it("doctor reports an operation that crashes a node, and continues with the other checks", async (t) => {
     const { differing, saved } = await doctor(t, { STAND_IN_CHANGE: "exits-on-opcode 20" });
@@ -66,7 +70,7 @@ describe("doctor --node-bin", { concurrency: 3 }, () => {
     ]);
   });
 
-  it("doctor reports a build that accepts any proof", async (t) => {
+  it("doctor reports a build that accepts any proof", THOROUGH, async (t) => {
     const { differing } = await doctor(t, { STAND_IN_CHANGE: "accepts-any-proof" });
     assert.deepEqual(
       differing.map(({ name }) => name),

@@ -7,7 +7,7 @@ import { identify, lookAt, processesOf } from "../../../lib/host/processes/proce
 import { builtFile } from "../../../lib/host/runtime/self.ts";
 import { eventually } from "../../support/eventually.ts";
 import { LOGOS_NODE } from "../../support/logos-node.ts";
-import { MAIN_PATH } from "../../support/marks.ts";
+import { MAIN_PATH, THOROUGH } from "../../support/marks.ts";
 import { writeStandIn } from "../../support/planted-builds.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 
@@ -109,19 +109,25 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     }
   });
 
-  it("a search continues in real time, and says so once, if a wrapper script starts the node without the fast clock", async (t) => {
-    const cwd = project(t, SEARCHED);
-    writeFileSync(join(cwd, "node"), `#!/bin/sh\nunset LD_PRELOAD\nexec "${LOGOS_NODE}" "$@"\n`, { mode: 0o755 });
-    const { code, stdout, stderr } = await nomosRun(t, [...EXPLORE, "--node-bin", "./node"], { cwd });
-    assert.equal(stderr.match(/without the clock's library; going on in real time/g)?.length, 1, stderr);
-    // On a busy machine, a run in real time may be inconclusive.
-    assert.ok(code === 0 || code === 2, stdout + stderr);
-    assert.deepEqual([JSON.parse(stdout).clock, JSON.parse(stdout).trials], [undefined, 1]);
+  it(
+    "a search continues in real time, and says so once, if a wrapper script starts the node without the fast clock",
+    THOROUGH,
+    async (t) => {
+      const cwd = project(t, SEARCHED);
+      writeFileSync(join(cwd, "node"), `#!/bin/sh\nunset LD_PRELOAD\nexec "${LOGOS_NODE}" "$@"\n`, { mode: 0o755 });
+      const { code, stdout, stderr } = await nomosRun(t, [...EXPLORE, "--node-bin", "./node"], { cwd });
+      assert.equal(stderr.match(/without the clock's library; going on in real time/g)?.length, 1, stderr);
+      // On a busy machine, a run in real time may be inconclusive.
+      assert.ok(code === 0 || code === 2, stdout + stderr);
+      assert.deepEqual([JSON.parse(stdout).clock, JSON.parse(stdout).trials], [undefined, 1]);
 
-    const bisected = await nomosRun(t, ["bisect", "a.scenario.ts", "--node-bin", "./node", "--clock", "fast"], { cwd });
-    assert.equal(bisected.code, 128, bisected.stdout);
-    assert.match(bisected.stderr, /NR-CLOCK-UNSUPPORTED/);
-  });
+      const bisected = await nomosRun(t, ["bisect", "a.scenario.ts", "--node-bin", "./node", "--clock", "fast"], {
+        cwd,
+      });
+      assert.equal(bisected.code, 128, bisected.stdout);
+      assert.match(bisected.stderr, /NR-CLOCK-UNSUPPORTED/);
+    },
+  );
 
   it("bisect runs in real time for a failure that a search found in real time", async (t) => {
     const cwd = project(t, SEARCHED);
@@ -134,7 +140,7 @@ describe("runs on the fast clock", { skip, concurrency: 2 }, () => {
     assert.match(stdout, /^(GOOD|SKIP) .* passed(?! on the fast clock)/m);
   });
 
-  it("the page of a finding warns if the finding doesn't repeat in real time", async (t) => {
+  it("the page of a finding warns if the finding doesn't repeat in real time", THOROUGH, async (t) => {
     const judge = `({ plan }) => ({ outcome: plan.clock ? "failed" : "passed", summary: "", figures: {}, limits: {}, findings: [] })`;
     const cwd = project(
       t,
