@@ -53,7 +53,7 @@ test("two nodes may list their young private notes in any order, but must agree 
 test("with private notes, a node that was down may lack notes, but must answer about the same key", () => {
   const routeOf = (dialect: NodeDialect) =>
     chainOfBuild(() => dialect)
-      .routes?.(planOf({}))
+      .routes?.(planOf({ validators: 2, executors: 0 }))
       .find(({ path }) => path === "/wallet/{pk}/balance");
   const whole = answer({ address: "aa", balance: 11, notes: { 1: 5, 2: 6 } });
   const partial = (address: string) => answer({ address, balance: 5, notes: { 1: 5 } });
