@@ -17,6 +17,7 @@ import { copiesStates } from "../../process/deployers/saved-states.ts";
 import { standInPlan } from "../../process/deployers/stand-in/kind.ts";
 import { openTransport, startOn } from "../../process/deployers/start-on.ts";
 import { eventually } from "../../support/eventually.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { givenNamespace, kubectl } from "./cluster-fixture.ts";
 
 await loadImage(`program=${process.execPath}`);
@@ -88,8 +89,9 @@ async function holdClaimsPending(
 }
 
 describe("pods", { concurrency: 2 }, () => {
-  it("the k8s backend copies the state of one node to another, even if stopping a node deletes its pod", () =>
-    copiesStates((plan) => startWith({ outages: "pod" }, plan)));
+  it("the k8s backend copies the state of one node to another, even if stopping a node deletes its pod", THOROUGH, () =>
+    copiesStates((plan) => startWith({ outages: "pod" }, plan)),
+  );
 
   for (const outages of ["process", "pod"] as const) {
     it(`the k8s backend stops, kills and wipes the ${outages} of one node, and leaves the others' pods alone`, async () => {

@@ -7,6 +7,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV } from "../../cluster/cluster.ts";
 import { markedProcesses, processesWith } from "../../support/chain-fixture.ts";
 import { eventually } from "../../support/eventually.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { latestRun, readReport, scratch, start } from "../../support/program.ts";
 import { repeats } from "../../support/repeats.ts";
 import { assertGone, givenNamespace, kubectl, ON_K8S, threeNodes, withKubeconfig } from "./cluster-fixture.ts";
@@ -46,18 +47,22 @@ describe("killed runners", { concurrency: 3 }, () => {
 });
 
 describe("other ways for a run to end", { concurrency: 2 }, () => {
-  it("a Job outlives its client, ends at its deadline, and can be followed from another folder", async (t) => {
-    const namespace = await givenNamespace(t);
-    await limitContainers(namespace);
-    const flags = ["--in-cluster", "--set", "kubernetes.runner.deadlineMs=15s"];
-    const { child, runId } = await begun(t, "preflight: done", flags, { K8S_RUNNER_NAMESPACE: namespace });
-    child.kill("SIGKILL");
-    const elsewhere = scratch(t);
-    const { stdout, stderr } = await withKubeconfig(t, elsewhere, ["follow", runId]);
-    assert.match(stdout + stderr, /the Job interrupts the run at its deadline of 15s/);
-    assert.equal(readReport(latestRun(elsewhere)).verdict, "interrupted");
-    await assertGone(runId);
-  });
+  it(
+    "a Job outlives its client, ends at its deadline, and can be followed from another folder",
+    THOROUGH,
+    async (t) => {
+      const namespace = await givenNamespace(t);
+      await limitContainers(namespace);
+      const flags = ["--in-cluster", "--set", "kubernetes.runner.deadlineMs=15s"];
+      const { child, runId } = await begun(t, "preflight: done", flags, { K8S_RUNNER_NAMESPACE: namespace });
+      child.kill("SIGKILL");
+      const elsewhere = scratch(t);
+      const { stdout, stderr } = await withKubeconfig(t, elsewhere, ["follow", runId]);
+      assert.match(stdout + stderr, /the Job interrupts the run at its deadline of 15s/);
+      assert.equal(readReport(latestRun(elsewhere)).verdict, "interrupted");
+      await assertGone(runId);
+    },
+  );
 
   it("Ctrl-C interrupts an --in-cluster run, whose run folder is still downloaded", async (t) => {
     const { child, runId, finished, cwd } = await begun(t, "deploy: done", ["--in-cluster"]);

@@ -9,6 +9,7 @@ import { KubeApi } from "../../../lib/deployers/kubernetes/client/api.ts";
 import { NodeProxy } from "../../../lib/deployers/kubernetes/node-proxy.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV, loadImage } from "../../cluster/cluster.ts";
+import { THOROUGH } from "../../support/marks.ts";
 import { latestRun, scenario, scratch } from "../../support/program.ts";
 import {
   clusterEntry,
@@ -46,7 +47,7 @@ async function socksToCluster(t: TestContext): Promise<string> {
   return `socks5://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test("large responses to POST requests arrive whole through the API server", async (t) => {
+test("large responses to POST requests arrive whole through the API server", THOROUGH, async (t) => {
   await loadImage("program=/usr/bin/etcd");
   const cwd = scratch(t);
   const token = await tokenWithRights(t, await givenNamespace(t));

@@ -10,6 +10,7 @@ import { filesAt, type RootFile } from "../../../../lib/host/docker/images/root-
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { WITH_RACES } from "../../../support/logos-node.ts";
+import { THOROUGH } from "../../../support/marks.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../../support/program.ts";
 import { quickLogosProgram, STAND_IN, standInProgram, standInRecipe } from "../../../support/stand-in-image.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
@@ -40,7 +41,7 @@ export default scenario("december").topologyWith((t) => t.networkFull().validato
 
 // These runs mostly wait for finality, so two can run at the same time. The longest one starts first.
 describe("real nodes in containers", { concurrency: 2 }, () => {
-  test("the compose backend runs nomos nodes (December 2025) from a test image, and restarts one", (t) =>
+  test("the compose backend runs nomos nodes (December 2025) from a test image, and restarts one", THOROUGH, (t) =>
     undisturbed(t, async (cwd) => {
       const circuits = join(STAND_IN, "nomos/circuits");
       const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
@@ -58,7 +59,8 @@ describe("real nodes in containers", { concurrency: 2 }, () => {
       assert.match(config, /"ntp_server": "198\.19\.\d+\.1:\d+"/);
       assert.match(config, /"level": "DEBUG"/);
       await nothingLeft(readReport(latestRun(cwd)).runId, SOON_GONE_MS);
-    }));
+    }),
+  );
 
   test("the compose backend runs real nodes in containers, and restarts one", (t) =>
     undisturbed(t, async (cwd) => {

@@ -19,7 +19,7 @@ async function loaded(folder: string, files: readonly RootFile[]): Promise<strin
   return name;
 }
 
-test("the custom-node-kind scenario passes on Kubernetes", async (t) => {
+test("the custom-node-kind scenario passes on Kubernetes", THOROUGH, async (t) => {
   await loadImage("program=/usr/bin/etcd");
   await undisturbed(
     t,

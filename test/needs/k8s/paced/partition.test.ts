@@ -88,19 +88,18 @@ test("the k8s backend reports a NetworkPolicy in the namespace that isolates the
   );
 });
 
-test(
-  "the k8s backend falls back to partitioning inside the nodes if NetworkPolicies have no effect",
-  INSIDE,
-  async (t) => {
-    await enforce(t, "none");
-    await undisturbed(t, async (cwd) =>
-      assert.match(
-        (await passes(t, cwd, [scenario("partition"), ...CALM])).stdout,
-        /partitions use the nodes' own links/,
-      ),
-    );
-  },
-);
+test("the k8s backend falls back to partitioning inside the nodes if NetworkPolicies have no effect", {
+  ...INSIDE,
+  ...THOROUGH,
+}, async (t) => {
+  await enforce(t, "none");
+  await undisturbed(t, async (cwd) =>
+    assert.match(
+      (await passes(t, cwd, [scenario("partition"), ...CALM])).stdout,
+      /partitions use the nodes' own links/,
+    ),
+  );
+});
 
 const ETCD = `import { scenario } from "nomos-run";
 import { etcd, puts } from "./kind.ts";

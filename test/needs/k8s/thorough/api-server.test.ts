@@ -4,7 +4,6 @@ import { basename, join } from "node:path";
 import test from "node:test";
 import { foldMachineTrouble } from "../../../../lib/model/evidence/folds/machine-trouble.ts";
 import { clusterScript } from "../../../cluster/cluster.ts";
-import { THOROUGH } from "../../../support/marks.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
 import { assertGone, CALM, INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "../cluster-fixture.ts";
@@ -24,10 +23,7 @@ test("a run doesn't blame the nodes if the Kubernetes API server hangs", INSIDE,
   assert.match(foldMachineTrouble(readEvents(latestRun(cwd))).join(), /the cluster's API server didn't answer for \d/);
 });
 
-test("a run ends with an error when the machine that hosts a pod becomes unreachable", {
-  ...INSIDE,
-  ...THOROUGH,
-}, async (t) => {
+test("a run ends with an error when the machine that hosts a pod becomes unreachable", INSIDE, async (t) => {
   const cwd = scratch(t);
   const running = withKubeconfig(t, cwd, [threeNodes(cwd, '.withRunDuration("100s")'), ...ON_K8S]);
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
@@ -47,31 +43,28 @@ test("a run ends with an error when the machine that hosts a pod becomes unreach
 });
 
 // This test comes last, since the cluster takes up to two minutes to recover from it.
-test(
-  "a run survives a restart of the Kubernetes API server without a gap in the logs",
-  { ...INSIDE, ...THOROUGH },
-  (t) =>
-    undisturbed(t, async (cwd) => {
-      const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
-      const restarting = async () => {
-        await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
-        // Pause the script that restarts the API server, so that the outage is noticeable on fast machines too.
-        await clusterScript(
-          "inside",
-          "sh",
-          "-c",
-          "p=$(ps -o ppid= -C kube-apiserver); kill -STOP $p; pkill -KILL kube-apiserver; sleep 8; kill -CONT $p",
-        );
-        await awaitEvent(cwd, "the fault", ({ type }) => type === "fault.healed");
-        const name = `nomos-run-${basename(latestRun(cwd))}`;
-        return await kubectl(`logs -n ${name} ${name}-validator-0-0`);
-      };
-      const [{ events, folder }, ofCluster] = await Promise.all([
-        passes(t, cwd, [threeNodes(cwd, calls), ...CALM]),
-        restarting(),
-      ]);
-      assert.ok(events.some(({ type }) => type === "backend.away"));
-      const expected = ofCluster.replace(/^\[nomos-run\].*\n/, "");
-      assert.equal(readFileSync(join(folder, "logs/validator-0.log"), "utf8").slice(0, expected.length), expected);
-    }),
+test("a run survives a restart of the Kubernetes API server without a gap in the logs", INSIDE, (t) =>
+  undisturbed(t, async (cwd) => {
+    const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
+    const restarting = async () => {
+      await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
+      // Pause the script that restarts the API server, so that the outage is noticeable on fast machines too.
+      await clusterScript(
+        "inside",
+        "sh",
+        "-c",
+        "p=$(ps -o ppid= -C kube-apiserver); kill -STOP $p; pkill -KILL kube-apiserver; sleep 8; kill -CONT $p",
+      );
+      await awaitEvent(cwd, "the fault", ({ type }) => type === "fault.healed");
+      const name = `nomos-run-${basename(latestRun(cwd))}`;
+      return await kubectl(`logs -n ${name} ${name}-validator-0-0`);
+    };
+    const [{ events, folder }, ofCluster] = await Promise.all([
+      passes(t, cwd, [threeNodes(cwd, calls), ...CALM]),
+      restarting(),
+    ]);
+    assert.ok(events.some(({ type }) => type === "backend.away"));
+    const expected = ofCluster.replace(/^\[nomos-run\].*\n/, "");
+    assert.equal(readFileSync(join(folder, "logs/validator-0.log"), "utf8").slice(0, expected.length), expected);
+  }),
 );
