@@ -72,3 +72,10 @@ for (const { build, facts } of RECORDINGS) {
     }
   });
 }
+
+test("a proposal that a later block has overtaken is a usual error of master", () => {
+  const line =
+    "2027-01-10T09:35:25.103375Z ERROR logos_blockchain::chain::leader: Giving up on the proposal for Slot(2): the tip has moved past it";
+  const { message } = complaintIn(line) ?? assert.fail(line);
+  assert.equal(LOGOS_USUAL_ERRORS.find(({ pattern }) => pattern.test(message))?.name, "overtaken proposal");
+});
