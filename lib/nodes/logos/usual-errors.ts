@@ -12,7 +12,7 @@ export const LOGOS_USUAL_ERRORS: readonly UsualError[] = [
   { name: "missing parent", pattern: /^(?:Failed to process|Error processing) block: ParentMissing\b/ },
   // A leader that is catching up may build a block on its old tip, and meanwhile finalise a block above that tip.
   { name: "missing parent", pattern: /^Failed to apply our own proposed block \S+ \w+\(Cryptarchia\(ParentMissing\b/ },
-  // A later block has arrived while the leader was still making its proof. The check `leadership` judges lost blocks.
+  // A later block has arrived while the leader was still making its proof. The check `liveness` notices lost blocks.
   { name: "overtaken proposal", pattern: /^Giving up on the proposal for \S+ the tip has moved past it/ },
   { name: "repeated block", pattern: /^(?:Failed to process|Error processing) block: AlreadyApplied\b/ },
   {
